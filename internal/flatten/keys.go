@@ -25,12 +25,6 @@ func (e Entry) IsPath() bool { return strings.Contains(e.Name, "/") }
 // StoredName returns the name as its key spells it. It differs from Name if cleaning the path has changed it.
 func (e Entry) StoredName() string { return e.Key[len(strings.TrimSuffix(e.Parent, "/"))+1:] }
 
-// IsItemName reports whether the zero Naming gives a name to the items of lists: 0, 1, 2 and so on.
-func IsItemName(name string) bool {
-	position, err := strconv.ParseUint(name, 10, 64)
-	return err == nil && strconv.FormatUint(position, 10) == name
-}
-
 // Naming says how the names of a document become keys. The zero value gives the clean paths of v2.
 type Naming struct {
 	Exact      bool // names are not cleaned, as in v3

@@ -31,7 +31,9 @@ type Value struct {
 	Kind Kind
 	Text string // of a scalar, as it is spelled, so that a version 1.10 does not become 1.1
 	Line int
-	Each func(Visitor) error // nil for null and a scalar
+	// Blank marks a Null that is not spelled out, as in YAML's "name:".
+	Blank bool
+	Each  func(Visitor) error // nil for null and a scalar
 }
 
 // Visitor gets the entries of a mapping, or the items of a list without a name.

@@ -26,6 +26,7 @@ const wholeFileAdvice = "to keep a file as it is, store it in one key with PUT /
 type settingsDocument struct {
 	prefix  string
 	nodes   map[string]*wantedNode
+	lists   flatten.Lists
 	renamed []renamedSetting
 	bytes   int
 }
@@ -40,13 +41,12 @@ type wantedNode struct {
 	undo.Node
 	named  bool // by the document itself, and not only as a part of a path
 	filled bool // it is a directory with some contents
-	list   bool // it is a directory whose items replace the stored ones
 }
 
 // parseSettingsDocument reads a JSON object as "witanctl load --plain" does. maxValueBytes only selects the advice
 // in an error.
 func parseSettingsDocument(body []byte, dir store.Key, maxValueBytes int) (*settingsDocument, error) {
-	d := &settingsDocument{prefix: settingsPrefix(dir), nodes: map[string]*wantedNode{}}
+	d := &settingsDocument{prefix: settingsPrefix(dir), nodes: map[string]*wantedNode{}, lists: flatten.Lists{}}
 	fitsOneKey := len(body) > 0 && len(body) <= maxValueBytes
 	body = bytes.TrimPrefix(body, []byte("\ufeff")) // editors on Windows save JSON with a byte order mark
 	err := flatten.JSON(bytes.NewReader(body), "send the document as UTF-8")(func(root flatten.Value) error {
@@ -103,8 +103,9 @@ func (d *settingsDocument) add(e flatten.Entry) error {
 		d.renamed = append(d.renamed, renamedSetting{Name: e.Name, Key: key})
 		d.bytes += len(e.Name)
 	}
+	d.lists.Add(e)
 	node := undo.Node{Key: key, Value: e.Text, Dir: e.IsDir()}
-	return d.insert(wantedNode{Node: node, named: true, list: e.Kind == flatten.List}, e.Line)
+	return d.insert(wantedNode{Node: node, named: true}, e.Line)
 }
 
 // insert adds a node and its parents.
@@ -118,7 +119,6 @@ func (d *settingsDocument) insert(n wantedNode, line int) error {
 	default:
 		known.named = known.named || n.named
 		known.filled = known.filled || n.filled
-		known.list = known.list || n.list
 		return nil
 	}
 	d.nodes[n.Key] = new(n)
@@ -135,13 +135,8 @@ func (d *settingsDocument) insert(n wantedNode, line int) error {
 // isInList reports whether a key is an item of one of the document's lists, or lies below such an item. The document
 // need not have that item.
 func (d *settingsDocument) isInList(key string) bool {
-	for item := key; len(item) > len(d.prefix); item = parentOf(item) {
-		dir := parentOf(item)
-		if wanted := d.nodes[dir]; wanted != nil && wanted.list && flatten.IsItemName(item[len(dir)+1:]) {
-			return true
-		}
-	}
-	return false
+	_, found := d.lists.Find(key[len(d.prefix)-1:])
+	return found
 }
 
 // isBelowValue reports whether the document has a value in place of a directory above key.

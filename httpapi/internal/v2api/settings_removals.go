@@ -10,8 +10,7 @@ import (
 
 // A PUT of settings removes a node that the document lacks for one of two reasons:
 //
-//   - It belongs to an item of a list that the document has. Items are known only by their position, so whatever
-//     stayed of one, even a hidden key, would become a part of another.
+//   - It belongs to an item of a list that the document has, even as a hidden key; see flatten.Lists.
 //   - The request has prune=true. Sending back the "values" of a GET must change nothing, so what they leave out
 //     stays: hidden keys, keys that are not UTF-8, and empty directories that are not in the way.
 //

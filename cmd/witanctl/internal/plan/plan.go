@@ -20,8 +20,6 @@ type Plan struct {
 	unchanged []bool         // by position in wanted
 	old       *treefile.Tree // the current nodes that are replaced or removed
 
-	// Leftovers has each wanted list in which a merge leaves old nodes, and the key of the first such node.
-	Leftovers map[string]string
 	// Spellings has warnings about the first few nodes that a merge leaves, and that conflict with a wanted key in env.
 	Spellings []string
 }
@@ -42,19 +40,20 @@ type differ struct {
 	prune     bool
 	unchanged []bool
 	old       treefile.Builder
-	leftovers map[string]string
 	spellings []string
 }
 
 func newDiffer(wanted *treefile.Tree, prune bool) *differ {
-	return &differ{wanted: wanted, prune: prune, unchanged: make([]bool, wanted.Len()), leftovers: map[string]string{}}
+	return &differ{wanted: wanted, prune: prune, unchanged: make([]bool, wanted.Len())}
 }
 
 // add takes a current node.
 func (d *differ) add(old treefile.Node) error {
 	i, found := d.wanted.Find(old.Key)
+	_, inList := d.wanted.ListOf(old.Key)
+	replaces := d.prune || inList
 	if !found {
-		if d.prune {
+		if replaces {
 			d.old.Add(old)
 		} else {
 			d.leave(old)
@@ -62,9 +61,9 @@ func (d *differ) add(old treefile.Node) error {
 		return nil
 	}
 	switch n := d.wanted.At(i); {
-	case n.Dir != old.Dir && !d.prune:
+	case n.Dir != old.Dir && !replaces:
 		return &ConflictError{old}
-	case n.Dir && n.TTL == 0 && !d.prune: // writing into a directory that expires must not make it permanent
+	case n.Dir && old.Dir && n.TTL == 0 && !d.prune: // writing into a directory that expires must not make it permanent
 		d.unchanged[i] = true
 	case n.Dir != old.Dir, n.Value != old.Value, !expireAlike(n, old):
 		d.old.Add(old)
@@ -76,9 +75,6 @@ func (d *differ) add(old treefile.Node) error {
 
 // leave records the warnings about a current node that a merge does not touch.
 func (d *differ) leave(old treefile.Node) {
-	if list, ok := d.wanted.ListAbove(old.Key); ok && d.leftovers[list] == "" {
-		d.leftovers[list] = old.Key
-	}
 	if warning := d.wanted.SpellingConflict(old); warning != "" && len(d.spellings) < treefile.MaxConflictWarnings {
 		d.spellings = append(d.spellings, warning)
 	}
@@ -100,7 +96,7 @@ func expireAlike(a, b treefile.Node) bool {
 }
 
 func (d *differ) plan() *Plan {
-	return &Plan{wanted: d.wanted, unchanged: d.unchanged, old: d.old.Tree(d.wanted.Layout, d.wanted.Root), Leftovers: d.leftovers, Spellings: d.spellings}
+	return &Plan{wanted: d.wanted, unchanged: d.unchanged, old: d.old.Tree(d.wanted.Layout, d.wanted.Root), Spellings: d.spellings}
 }
 
 // Replace returns the plan that makes current equal to wanted.

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/text/encoding"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/flatten"
 )
 
 // Options say how to read a file.
@@ -42,7 +43,7 @@ type loader struct {
 	root  string
 	index uint64
 	notes []note
-	lists map[string]bool // see Tree.lists
+	lists flatten.Lists
 
 	warnings []string
 	unlisted int // warnings beyond maxWarnings
@@ -84,7 +85,7 @@ func Parse(in io.Reader, o Options) (*File, error) {
 }
 
 func parse(in io.Reader, o Options, pieceBytes int) (*File, error) {
-	l := &loader{Options: o, lists: map[string]bool{}}
+	l := &loader{Options: o, lists: flatten.Lists{}}
 	in, err := l.toUTF8(in)
 	if err != nil {
 		return nil, err

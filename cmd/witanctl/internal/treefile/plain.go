@@ -22,11 +22,6 @@ func (l *loader) addPlain(e flatten.Entry) error {
 	if e.IsPath() && e.Key != e.Name && e.Key != Below(e.Parent)+e.Name {
 		l.warnf("the name %q in %q becomes %q, because a key is a path", e.Name, e.Parent, e.Key[len(Below(e.Parent)):])
 	}
-	if e.Kind == list {
-		l.lists[Below(e.Key)[1:]] = true
-	}
-	if list, _, isItem := strings.Cut(e.Key[1:], "[0]"); isItem { // as Spring writes lists in names
-		l.lists[list+"["] = true
-	}
+	l.lists.Add(e)
 	return l.nodes.add(record{Node: Node{Key: e.Key, Value: e.Text, Dir: e.IsDir()}, line: e.Line, implied: e.IsPath()})
 }

@@ -5,6 +5,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/witan-kv/witan/internal/flatten"
 )
 
 // Node is a key or a directory.
@@ -32,8 +34,8 @@ type Tree struct {
 	refs     []ref
 	from, to string // the prefix of all stored keys, and what replaces it
 
-	lists    map[string]bool // what the keys in each list of a plain document begin with, after listRoot
-	listRoot string
+	lists    flatten.Lists // of a plain document
+	listRoot string        // what replaces the first slash in the keys of that document
 
 	variables map[string]setting // the first key, after listRoot, of each variable of a small plain document
 }
@@ -87,15 +89,35 @@ func (t *Tree) Find(key string) (position int, found bool) {
 	})
 }
 
-// ListAbove returns the outermost list of the document in which a key would lie. The tree need not have the key.
-func (t *Tree) ListAbove(key string) (list string, found bool) {
+// ListOf returns the outermost list of the document that replaces a key, as flatten.Lists spells it. The tree need not
+// have the key.
+func (t *Tree) ListOf(key string) (list string, found bool) {
 	rest, below := strings.CutPrefix(key, t.listRoot)
-	for end := 0; below && len(t.lists) > 0 && end < len(rest); end++ {
-		if (end == 0 || rest[end-1] == '/' || rest[end-1] == '[') && t.lists[rest[:end]] {
-			return key[:max(len(t.listRoot)+end-1, 1)], true
-		}
+	if !below || len(t.lists) == 0 {
+		return "", false
 	}
-	return "", false
+	if list, found = t.lists.Find("/" + rest); !found {
+		return "", false
+	}
+	return t.listRoot + list[1:], true
+}
+
+// Lists returns all lists of the document in order, spelled as by ListOf.
+func (t *Tree) Lists() []string {
+	var lists []string
+	for list := range t.lists {
+		lists = append(lists, t.listRoot+list[1:])
+	}
+	slices.Sort(lists)
+	return lists
+}
+
+// WithNodes returns the tree with the nodes of b in place of its own.
+func (t *Tree) WithNodes(b *Builder) *Tree {
+	other, nodes := *t, b.Tree(t.Layout, t.Root)
+	other.records, other.refs = nodes.records, nodes.refs
+	other.from, other.to = "", ""
+	return &other
 }
 
 // Moved returns the tree with another root. It shares the memory of t.
@@ -136,6 +158,9 @@ func (t *Tree) Narrowed() *Tree {
 	narrow := *t
 	for i := 0; i < t.Len() && Within(t.At(t.Len()-1).Key, t.At(i).Key); i++ {
 		n := t.At(i)
+		if _, isItem := t.ListOf(n.Key); isItem { // the stored items beside it must be seen
+			break
+		}
 		narrow.Root, narrow.refs = n.Key, t.refs[i:]
 		if n.TTL > 0 {
 			break

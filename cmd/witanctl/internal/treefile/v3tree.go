@@ -94,7 +94,10 @@ func (t *Tree) narrowedV3() *Tree {
 		return &narrow
 	}
 	shared := t.commonPrefix()
-	if t.Len() == 1 {
+	for _, list := range t.Lists() { // their stored items must be seen
+		shared = shared[:commonPrefix(shared, list)]
+	}
+	if t.Len() == 1 && len(t.lists) == 0 {
 		narrow.Root = shared
 	} else if dir := shared[:strings.LastIndexByte(shared, '/')+1]; len(dir) > len(t.Root) {
 		narrow.Root = dir

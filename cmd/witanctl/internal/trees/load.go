@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"runtime/debug"
 	"slices"
@@ -17,7 +16,6 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/plan"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
@@ -64,7 +62,8 @@ load accepts these kinds of file:
       DIR is required. Maps become directories, and lists become directories
       with the keys 0, 1, 2 and so on. ls, tree and dump sort those by number,
       but the API sorts 10 before 2; use --list-digits if that matters to your
-      clients. A name with dots is one key.
+      clients. A list replaces the stored list, even without --prune. A name
+      with dots is one key.
 
 Files are read as UTF-8, or as UTF-16 if they have a byte order mark. For any
 other encoding, use --encoding. Without it, a .properties file whose settings are
@@ -167,17 +166,6 @@ func (l *loader) load(ctx context.Context, s kvclient.Client, args []string) err
 func warn(app *cli.App, file *treefile.File) {
 	for _, warning := range file.Warnings {
 		app.Warnf("Warning: %s.", warning)
-	}
-}
-
-// warnOfLeftovers names the old keys that a merge leaves in a list, or beside another spelling of the same setting.
-func warnOfLeftovers(app *cli.App, p *plan.Plan) {
-	for _, warning := range p.Spellings {
-		app.Warnf("Warning: %s.", warning)
-	}
-	for _, list := range slices.Sorted(maps.Keys(p.Leftovers)) {
-		app.Warnf("Warning: the list %q keeps keys that the file lacks, such as %q; to replace the list, remove it first, or use --prune if the file has all keys of the directory. "+
-			"Otherwise it is merged by position, and its items can inherit each other's fields.", list, p.Leftovers[list])
 	}
 }
 

@@ -65,9 +65,7 @@ func (r *review) fitIDs(ctx context.Context, s kvclient.Client, wanted *treefile
 			nodes.Add(n)
 		}
 	}
-	fitted := nodes.Tree(wanted.Layout, wanted.Root)
-	fitted.Index, fitted.Unknown, fitted.Expiring, fitted.Lost = wanted.Index, wanted.Unknown, wanted.Expiring, wanted.Lost
-	return fitted, nil
+	return wanted.WithNodes(&nodes), nil
 }
 
 // findNumbered returns the nodes of each queue and topic in order, and the highest of all other in-order keys.

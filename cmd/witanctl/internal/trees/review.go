@@ -73,7 +73,9 @@ func (r *review) run(ctx context.Context, s kvclient.Client, wanted *treefile.Tr
 	}
 	p.LeaveUnknown(wanted)
 	warnOfUnknown(r.app, "left alone", wanted)
-	warnOfLeftovers(r.app, p)
+	for _, warning := range p.Spellings {
+		r.app.Warnf("Warning: %s.", warning)
+	}
 	if (r.ownPast || r.unedited) && plan.Count(p.ByKey()) > 0 {
 		r.warnOfParents(ctx, s, wanted)
 	}

@@ -1,0 +1,46 @@
+package flatten
+
+import "strings"
+
+// Lists are the lists of a document. A list replaces the stored one as a whole, even when the rest of the document is
+// merged: items are known only by their position, so whatever stayed of one would become a part of another.
+//
+// Each list is recorded as the text that precedes the position in its keys: "/admins/", or "/admins[" for names such as
+// admins[0], with which Spring writes lists. Keys are those of Entry.Key.
+type Lists map[string]bool
+
+// Add records the lists that an entry is or belongs to.
+func (l Lists) Add(e Entry) {
+	if e.Kind == List {
+		l[strings.TrimSuffix(e.Key, "/")+"/"] = true
+	}
+	if name, _, isItem := strings.Cut(e.Key, "[0]"); isItem {
+		l[name+"["] = true
+	}
+}
+
+// Find returns the outermost list of which key is an item, or a part of an item. The document need not have that item.
+func (l Lists) Find(key string) (list string, found bool) {
+	if len(l) == 0 {
+		return "", false
+	}
+	for i := range len(key) {
+		opens := key[i] == '/' || key[i] == '['
+		if opens && beginsWithPosition(key[i:]) && l[key[:i+1]] {
+			return key[:i+1], true
+		}
+	}
+	return "", false
+}
+
+// beginsWithPosition reports whether text begins with a whole "/12" or "[12]".
+func beginsWithPosition(text string) bool {
+	rest := strings.TrimLeft(text[1:], "0123456789")
+	switch {
+	case len(rest) == len(text)-1:
+		return false
+	case text[0] == '[':
+		return strings.HasPrefix(rest, "]")
+	}
+	return rest == "" || rest[0] == '/'
+}
