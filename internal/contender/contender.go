@@ -13,15 +13,25 @@ import (
 	"time"
 )
 
-// Is reports whether a key with a value is a contender. ttl is 0 unless the key expires, and lease is 0 in v2.
+// What the key ends with that records the last start under "witanctl lock --cooldown". Deleting it lets a job run twice.
+const (
+	V2Cooldown = "/_cooldown"
+	V3Cooldown = ".cooldown"
+)
+
+// Is reports whether a key with a value is a contender, or the cooldown mark of a lock. ttl is 0 unless the key
+// expires, and lease is 0 in v2.
 //
 // In v3, etcd's clients and the Lock and Election services name the key after its lease. In v2, the name has the form
 // that TTLIn reads.
+//
+// The rule for v2 decides the result of store.OpCheckDir, so it is part of the log format. To change it, first give
+// that operation a copy.
 func Is(key string, ttl, lease int64) bool {
 	if lease != 0 {
-		return strings.HasSuffix(key, strconv.FormatInt(lease, 16))
+		return strings.HasSuffix(key, strconv.FormatInt(lease, 16)) || strings.HasSuffix(key, V3Cooldown)
 	}
-	return ttl > 0 && HasV2Name(key)
+	return ttl > 0 && (HasV2Name(key) || strings.HasSuffix(key, V2Cooldown))
 }
 
 // HasV2Name reports whether a key is named like a contender of v2. Without a TTL, such a key is an ordinary one.

@@ -13,6 +13,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/contender"
 	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/internal/timefmt"
 	"github.com/witan-kv/witan/openapi/client/recipe"
@@ -33,10 +34,10 @@ within that time, even if it then failed, witanctl says who and exits with 0.`
 
 // v2MarkKey is inside the lock's directory, so that a role for the lock covers it. Every key with a TTL that a listing
 // shows there counts as a contender, so it is hidden.
-func v2MarkKey(dir string) string { return dir + "/_cooldown" }
+func v2MarkKey(dir string) string { return dir + contender.V2Cooldown }
 
 // v3MarkKey is beside the lock, because etcd's clients wait for every key that begins with "NAME/".
-func v3MarkKey(name string) string { return name + ".cooldown" }
+func v3MarkKey(name string) string { return name + contender.V3Cooldown }
 
 // cooldown is the flag --cooldown. Without the flag, its methods do nothing.
 type cooldown struct {
