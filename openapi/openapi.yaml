@@ -508,14 +508,14 @@ paths:
         an empty value. A name can be a path such as `db/host`, so you can send back the `values` of a GET. A name that is not a clean path is
         changed, and listed in `renamed`. Not in etcd.
 
-        A list replaces the stored items, even if it is empty and `prune` is not set. The items are the children named 0, 1, 2 and so on, with
-        everything below them. Members of 0.9.0 merge lists by position instead.
+        A list replaces the stored items, even if it is empty and `prune` is not set. The items are the children whose names are numbers, with
+        everything below them. Names such as `admins[0]`, with which Spring writes lists, form a list too.
 
         Unchanged values are not written, and keep their TTL. A key that is written has no TTL. You need permission to read the whole directory,
         and to write the keys that change. The directory cannot be `/`.
 
-        The change must fit into one batch of 1,000 operations and `--max-batch-bytes`. Unchanged keys of the document count too, and with `view`
-        so do all other keys of the directory. Otherwise the request fails with 413 Content Too Large, and you can use `witanctl load`.
+        The change must fit into one batch of 1,000 operations and `--max-batch-bytes`. Below cluster version 6, unchanged keys count too.
+        Otherwise the request fails with 413 Content Too Large, and you can use `witanctl load`.
 
         The request fails with 409 Conflict if a key would become a directory or the reverse, unless you set `prune` or it is in a list, and if other clients keep
         rewriting its keys. Malformed JSON, duplicate names, keys of more than 128 levels and unknown parameters fail with 400 Bad Request.
@@ -528,8 +528,8 @@ paths:
         - name: view
           in: query
           description: >-
-            Fail with 412 Precondition Failed unless the directory still has this `view`. Of two concurrent edits of existing keys, only one succeeds.
-            However, if one of two simultaneous requests only adds keys, both can succeed, and the directory then has a mix of their documents.
+            Fail with 412 Precondition Failed unless the directory still has this `view`. Of two simultaneous requests with the same `view`, only one
+            changes the directory. Below cluster version 6, both can succeed if one of them only adds keys.
           schema: { type: string, minLength: 1 }
         - name: prune
           in: query
@@ -1738,6 +1738,9 @@ paths:
         The operations are applied in order, with no other write between them, and each one sees the results of the earlier ones. If an
         operation fails, nothing is applied. The response is then that operation's error, and its `op` field gives the operation's position
         in the batch. Not in etcd.
+
+        `checkDir` fails with error 101 if a key below a directory was added, changed or deleted since you read it. Send the number of keys that you
+        read as `keys`, and their highest `modifiedIndex` as `prevIndex`. It must come before the other operations, and needs cluster version 6.
 
         `--max-batch-bytes` limits the size of the request body. If the v2 keys are split across several Raft groups, all keys in a batch
         must belong to the same group. Keys below the same top-level directory always do.
@@ -5336,14 +5339,14 @@ components:
       required: [ops]
       additionalProperties: false
       properties:
-        ops: { type: array, minItems: 1, maxItems: 1000, items: { $ref: '#/components/schemas/BatchOp' } }
+        ops: { type: array, minItems: 1, maxItems: 1001, description: 'Up to 1,000 operations, and a `checkDir` before them.', items: { $ref: '#/components/schemas/BatchOp' } }
     BatchOp:
       type: object
       description: One operation in a batch. Its fields correspond to the parameters of a single write. The batch is rejected if a field is repeated or does not apply to the operation, or if the key has `.` or `..` as a segment.
       required: [op, key]
       additionalProperties: false
       properties:
-        op: { type: string, enum: [set, create, createInOrder, update, compareAndSwap, delete, compareAndDelete, check] }
+        op: { type: string, enum: [set, create, createInOrder, update, compareAndSwap, delete, compareAndDelete, check, checkDir] }
         key: { type: string }
         value: { type: string }
         encoding: { type: string, enum: [base64], description: The encoding of `value` and `prevValue`. }
@@ -5352,15 +5355,16 @@ components:
         recursive: { type: boolean, description: Applies to `delete`. }
         refresh: { type: boolean, description: 'Applies to `set`, `update` and `compareAndSwap`.' }
         prevValue: { type: string, description: 'Applies to `compareAndSwap`, `compareAndDelete` and `check`. In a `check`, it can be empty.' }
-        prevIndex: { type: integer, format: int64, minimum: 0, description: 'Applies to `compareAndSwap`, `compareAndDelete` and `check`.' }
+        prevIndex: { type: integer, format: int64, minimum: 0, description: 'Applies to `compareAndSwap`, `compareAndDelete` and `check`. In a `checkDir`, no key below the directory may have a higher `modifiedIndex`.' }
         prevExist: { type: boolean, description: Applies to `check`. }
+        keys: { type: integer, format: int64, minimum: 0, description: 'Applies to `checkDir`. The number of keys below the directory, at any depth. Hidden keys count. Directories, and the keys of locks and elections, do not.' }
     BatchResult:
       type: object
       required: [action, index, events]
       properties:
         action: { type: string, enum: [batch] }
         index: { type: integer, format: int64, description: The index after the batch. }
-        events: { type: array, description: 'One event for each operation, except for `check` operations.', items: { $ref: '#/components/schemas/Event' } }
+        events: { type: array, description: 'One event for each operation, except for `check` and `checkDir`.', items: { $ref: '#/components/schemas/Event' } }
     HistoryPage:
       type: object
       required: [index, events]
