@@ -123,6 +123,8 @@ func (s *Store) dispatch(tx *txn, c *Command) (r Result) {
 		r.Batch, r.Err = s.applyBatch(tx, c.Batch)
 	case OpCheck:
 		r.Err = tx.check(c)
+	case OpCheckDir:
+		r.Err = tx.checkDir(c)
 	case OpAdvance:
 		r.Expired = tx.advance(c)
 	case OpRenumber:

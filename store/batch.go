@@ -19,6 +19,15 @@ const (
 	maxBatchBytes   = 16 << 20 // of keys and values, read and written
 )
 
+// FitsBatch reports whether there are at most MaxBatchOps operations. An OpCheckDir at the start does not count, so that
+// a full batch can be guarded too.
+func FitsBatch(ops []Command) bool {
+	if len(ops) > 0 && ops[0].Op == OpCheckDir {
+		ops = ops[1:]
+	}
+	return len(ops) <= MaxBatchOps
+}
+
 // batchState holds the changes and the cost of a batch so far.
 //
 // Later operations read these changes on top of the tree before the batch. They must not read the
@@ -142,7 +151,7 @@ func (tx *txn) batchAt(first uint64, ops []Command) []*Event {
 	}
 	changes := 0
 	for i := range ops {
-		if ops[i].Op != OpCheck {
+		if !ops[i].Op.IsCheck() {
 			changes++
 		}
 	}

@@ -84,6 +84,9 @@ func (c *Command) AppendTo(b []byte) []byte {
 		b = binary.AppendVarint(b, c.Clock)
 		b = binary.AppendVarint(b, c.Step)
 	}
+	if c.Op == OpCheckDir {
+		b = binary.AppendUvarint(b, c.Keys)
+	}
 	if flags&flagAfter != 0 {
 		b = binary.AppendUvarint(b, c.After)
 	}
@@ -184,6 +187,8 @@ func (c *Command) allowed(inBatch bool) bool {
 		return !inBatch && !c.Old
 	case OpCheck:
 		return inBatch
+	case OpCheckDir:
+		return inBatch && !c.Old
 	default:
 		return c.Op >= OpSet && c.Op <= OpCompareAndDelete
 	}
@@ -193,7 +198,7 @@ func (c *Command) allowed(inBatch bool) bool {
 // so that an event that is kept does not keep the whole batch in memory.
 func (c *Command) readBatch(in *wire.Reader) error {
 	n := in.Uvarint()
-	if n == 0 || n > MaxBatchOps {
+	if n == 0 || n > MaxBatchOps+1 {
 		return fmt.Errorf("a batch of %d operations", n)
 	}
 	c.Batch = make([]Command, n)
@@ -202,6 +207,9 @@ func (c *Command) readBatch(in *wire.Reader) error {
 		if c.Batch[i], err = decodeCommand(strings.Clone(in.Text()), true); err != nil {
 			return fmt.Errorf("operation %d of a batch: %w", i, err)
 		}
+	}
+	if !FitsBatch(c.Batch) {
+		return fmt.Errorf("a batch of %d operations", n)
 	}
 	return nil
 }
@@ -233,6 +241,9 @@ func (c *Command) readFields(in *wire.Reader, flags uint64) {
 	}
 	if c.Op == OpAdvance {
 		c.Clock, c.Step = in.Varint(), in.Varint()
+	}
+	if c.Op == OpCheckDir {
+		c.Keys = in.Uvarint()
 	}
 	if flags&flagAfter != 0 {
 		c.After = in.Uvarint()

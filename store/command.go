@@ -20,7 +20,11 @@ const (
 	OpCheck            Op = 11 // in a batch only: the node exists and PrevValue and PrevIndex match, or it is Absent
 	OpRenumber         Op = 12 // raise the frontier to PrevIndex, and let no watch begin at or below it; from cluster version 3 on
 	OpForget           Op = 13 // end the earlier values of Key; from cluster version 5 on
+	OpCheckDir         Op = 14 // in a batch only: Key has Keys keys below it, none newer than PrevIndex; from cluster version 6 on
 )
+
+// IsCheck reports whether the operation only tests a condition of its batch, and so has no event.
+func (op Op) IsCheck() bool { return op == OpCheck || op == OpCheckDir }
 
 // Command is a request in the log of a key group. It holds every input of Apply, including times,
 // so that it has the same effect on every replica at any time.
@@ -43,8 +47,9 @@ type Command struct {
 	PrevIndex uint64 // 0 = not compared
 	PrevEmpty bool   // check: PrevValue is compared though it is ""
 	Absent    bool   // check: there is no node at Key
+	Keys      uint64 // check of a directory: see OpCheckDir, which also compares a PrevIndex of 0
 
-	// Batch holds the 1…MaxBatchOps changes and checks of an OpBatch. Their own Time, User, Floor
+	// Batch holds the changes and checks of an OpBatch; see FitsBatch. Their own Time, User, Floor
 	// and proposal identity are ignored.
 	Batch []Command
 

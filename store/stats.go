@@ -35,7 +35,7 @@ func (o *outcomes) count(ok bool) {
 
 type counts struct {
 	gets    outcomes
-	ops     [OpCheck + 1]outcomes
+	ops     [OpCheckDir + 1]outcomes
 	expired atomic.Uint64
 	evicted atomic.Uint64
 }

@@ -229,7 +229,7 @@ func (s *Survivor) findUndecided(group int, from uint64) error {
 
 func (c *Changes) addCommand(cmd *store.Command) {
 	switch cmd.Op {
-	case store.OpAdvance, store.OpTick, store.OpCheck:
+	case store.OpAdvance, store.OpTick, store.OpCheck, store.OpCheckDir:
 	case store.OpBatch:
 		for i := range cmd.Batch {
 			c.addCommand(&cmd.Batch[i])

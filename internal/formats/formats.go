@@ -21,9 +21,11 @@ const (
 	ClusterRetention = 4
 	// ClusterForget has the command that ends the earlier values of a key, and the other formats of 0.7.0.
 	ClusterForget = 5
+	// ClusterDirCheck has the operation of a batch that checks all keys below a directory.
+	ClusterDirCheck = 6
 
 	// Cluster is the newest version that this build supports.
-	Cluster = ClusterForget
+	Cluster = ClusterDirCheck
 )
 
 // CheckCluster returns an error if a cluster version is newer than this build.
@@ -132,6 +134,7 @@ const (
 	fifth   = "0.5.0"
 	sixth   = "0.6.0"
 	seventh = "0.7.0"
+	twelfth = "0.12.0"
 )
 
 // All lists the formats in the order in which they came.
@@ -178,6 +181,8 @@ var All = []Format{
 
 	{"cluster version", ClusterForget, seventh, ClusterForget, "a value in the identity and the meta group that earlier releases refuse"},
 	{"lasting versions", LastingDetails, seventh, ClusterForget, "the ends of batches; why a past is unknown; values that the new command forget has ended"},
+
+	{"cluster version", ClusterDirCheck, twelfth, ClusterDirCheck, "a value in the identity and the meta group that earlier releases refuse; the check of a directory in a batch"},
 }
 
 // OldestRelease returns the oldest release that reads all that a member writes at a cluster version.

@@ -13,6 +13,7 @@ import (
 // The values of [Op.Op].
 const (
 	OpCheck            = "check"
+	OpCheckDir         = "checkDir" // needs cluster version 6
 	OpSet              = "set"
 	OpCreate           = "create"
 	OpUpdate           = "update"
@@ -34,6 +35,10 @@ type Op struct {
 	PrevExist *bool   `json:"prevExist,omitempty"`
 	PrevIndex uint64  `json:"prevIndex,omitempty"`
 	PrevValue *string `json:"prevValue,omitempty"` // a check may ask for the empty value
+
+	// Keys is for OpCheckDir, which holds if there are so many keys below Key, and none has a ModifiedIndex above
+	// PrevIndex. Hidden keys count. Directories, and the keys of locks and elections, do not.
+	Keys uint64 `json:"keys,omitempty"`
 }
 
 // Batch applies all operations in order, or none. It returns one event for each

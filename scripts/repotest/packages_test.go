@@ -16,7 +16,7 @@ func TestPackagesWarnOfTheWayBack(t *testing.T) {
 	// The word after rpm's number is the installed version.
 	for args, upgrade := range map[string]bool{
 		"configure 0.3.0-1": true, "configure 0.0.0~1.48faa22-1": true, "2 0.2.0": true,
-		"configure 0.0.0~2.79228f90-1": true, "2 0.4.0": true, "configure 0.10.0-1": false, "2 0.6.0": true,
+		"configure 0.0.0~2.79228f90-1": true, "2 0.4.0": true, "configure 0.11.0-1": true, "configure 0.20.0-1": false, "2 0.6.0": true,
 		"configure " + formats.OldestRelease(formats.Cluster): false, "configure " + formats.OldestRelease(formats.Cluster-1): true,
 		"configure": false, "1": false, "abort-upgrade 0.3.0-1": false,
 	} {

@@ -67,7 +67,7 @@ func commandBytes(cmd *store.Command) int {
 		return len(cmd.Value) + len(cmd.PrevValue)
 	}
 	size := 0
-	if len(cmd.Batch) > smallBatchOps || slices.ContainsFunc(cmd.Batch, func(op store.Command) bool { return op.Dir || op.Recursive }) {
+	if len(cmd.Batch) > smallBatchOps || slices.ContainsFunc(cmd.Batch, touchesDir) {
 		size = proposal.LargeCommand
 	}
 	for i := range cmd.Batch {
@@ -75,6 +75,8 @@ func commandBytes(cmd *store.Command) int {
 	}
 	return size
 }
+
+func touchesDir(op store.Command) bool { return op.Dir || op.Recursive || op.Op == store.OpCheckDir }
 
 func (codec) Check(cmd *store.Command) error {
 	if cmd.Old {

@@ -40,7 +40,7 @@ func (g *Group) fitsDisk(disk Disk, cmd *store.Command) bool {
 	var added []string // values
 	for i := range ops {
 		switch op := &ops[i]; {
-		case deletes(op) || op.Op == store.OpCheck:
+		case deletes(op) || op.Op.IsCheck():
 		case disk.PercentFree() < smallWritesPercent, disk.PercentFree() < largeWritesPercent && g.isLarge(op):
 			return false
 		case g.renews(op) || g.keepsBooks(op):

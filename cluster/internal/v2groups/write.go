@@ -2,8 +2,10 @@ package v2groups
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -15,6 +17,9 @@ func (k *Keyspace) Do(ctx context.Context, cmd *store.Command, seen uint64) (Res
 	}
 	if a, err := k.checkLimits(ctx, cmd); err != nil {
 		return a, err
+	}
+	if rejected := k.checkVersion(cmd); rejected != nil {
+		return k.reject(rejected)
 	}
 	if err := k.WaitSeen(ctx, seen); err != nil {
 		return Response{}, err
@@ -45,4 +50,16 @@ func (k *Keyspace) Do(ctx context.Context, cmd *store.Command, seen uint64) (Res
 		return a, replica.ErrTimeout // an earlier attempt was applied, and its result is no longer known
 	}
 	return a, nil
+}
+
+// checkVersion keeps an operation out of the log for as long as a member may not know it.
+func (k *Keyspace) checkVersion(cmd *store.Command) *store.Error {
+	for i := range cmd.Batch {
+		if cmd.Batch[i].Op == store.OpCheckDir && k.ClusterVersion() < formats.ClusterDirCheck {
+			cause := fmt.Sprintf("checkDir needs cluster version %d, and the cluster has %d; witanctl status says what the upgrade waits for",
+				formats.ClusterDirCheck, k.ClusterVersion())
+			return (&store.Error{Code: store.CodeInvalidField, Cause: cause}).AtOp(i)
+		}
+	}
+	return nil
 }

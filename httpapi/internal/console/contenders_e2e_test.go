@@ -23,7 +23,7 @@ func TestE2EConsoleKnowsContenders(t *testing.T) {
 	random := strings.Repeat("K", 26)
 	var nodes []node
 	for _, start := range []string{"", "/a/", "/a-b/" + random[1:], "/a/" + random, random, "/a/b-" + random} {
-		for _, end := range []string{"", "-15s", "-0s", "-s", "-15s.limit-2", "-15s/k", "-x15s", "1a", "-1a", "1a0"} {
+		for _, end := range []string{"", "-15s", "-0s", "-s", "-15s.limit-2", "-15s/k", "-x15s", "1a", "-1a", "1a0", "/_cooldown", "_cooldown", ".cooldown"} {
 			nodes = append(nodes, node{start + end, 0, 0}, node{start + end, 9, 0}, node{start + end, 9, 0x1a}, node{start + end, 9, -0x1a})
 		}
 	}

@@ -190,6 +190,8 @@ func (b *authBackend) checkWrite(ctx context.Context, grant access.Grant, cmd *s
 	switch {
 	case cmd.Op == store.OpCheck:
 		allowed, action = grant.Reads(cmd.Key).Node, "read"
+	case cmd.Op == store.OpCheckDir:
+		allowed, action, below = grant.Reads(cmd.Key).Below, "read", true
 	case (cmd.PrevValue != "" || cmd.PrevEmpty) && !grant.Reads(cmd.Key).Node: // a comparison reveals the value
 		allowed, action = false, "read"
 	case cmd.Op == store.OpCreateInOrder:

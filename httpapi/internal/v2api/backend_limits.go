@@ -43,7 +43,7 @@ func (b *keyLimitBackend) Do(ctx context.Context, cmd store.Command, seen uint64
 func (b *keyLimitBackend) check(cmd *store.Command) *reply.V2Error {
 	key := cmd.Key.String()
 	switch cmd.Op {
-	case store.OpBatch, store.OpCheck, store.OpDelete, store.OpCompareAndDelete:
+	case store.OpBatch, store.OpCheck, store.OpCheckDir, store.OpDelete, store.OpCompareAndDelete:
 		return nil
 	case store.OpCreateInOrder:
 		key = strings.TrimSuffix(key, "/") + "/00000000000000000000" // the length of the generated name

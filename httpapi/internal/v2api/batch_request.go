@@ -29,6 +29,7 @@ type batchOp struct {
 	PrevValue *string `json:"prevValue"`
 	PrevIndex uint64  `json:"prevIndex"`
 	PrevExist *bool   `json:"prevExist"`
+	Keys      uint64  `json:"keys"`
 }
 
 // batchOps lists the operations with the fields that each takes. Other fields
@@ -45,6 +46,7 @@ var batchOps = map[string]struct {
 	"delete":           {store.OpDelete, []string{"dir", "recursive"}},
 	"compareAndDelete": {store.OpCompareAndDelete, []string{"prevValue", "prevIndex"}},
 	"check":            {store.OpCheck, []string{"prevValue", "prevIndex", "prevExist"}},
+	"checkDir":         {store.OpCheckDir, []string{"prevIndex", "keys"}},
 }
 
 // parseBatch turns the body of POST /v2/batch into a command. If base64 is set, all values in the
@@ -63,9 +65,6 @@ func parseBatch(body []byte, base64 bool, now time.Time) (store.Command, *reply.
 		return c, reply.V2Errorf(apierror.V2InvalidField, shape)
 	}
 	for i := 0; in.More(); i++ {
-		if i == store.MaxBatchOps {
-			return c, reply.V2Errorf(apierror.V2InvalidField, "a batch has at most %d operations; split it", store.MaxBatchOps)
-		}
 		var op batchOp
 		start := in.InputOffset()
 		if err := in.Decode(&op); err != nil {
@@ -78,7 +77,13 @@ func parseBatch(body []byte, base64 bool, now time.Time) (store.Command, *reply.
 		if rejected != nil {
 			return c, rejected.AtOp(i)
 		}
+		if cmd.Op == store.OpCheckDir && i > 0 && c.Batch[i-1].Op != store.OpCheckDir { // it does not see the batch's own changes
+			return c, reply.V2Errorf(apierror.V2InvalidField, "checkDir must come before the other operations of its batch").AtOp(i)
+		}
 		c.Batch = append(c.Batch, cmd)
+		if !store.FitsBatch(c.Batch) {
+			return c, reply.V2Errorf(apierror.V2InvalidField, "a batch has at most %d operations; split it", store.MaxBatchOps)
+		}
 	}
 	closed := readTokens(in, json.Delim(']'), json.Delim('}'))
 	if _, err := in.Token(); !closed || !errors.Is(err, io.EOF) {
@@ -108,6 +113,8 @@ func explainBatchJSON(err error) *reply.V2Error {
 		return reply.V2Errorf(apierror.V2InvalidField, "an operation must be a JSON object")
 	case wrong.Field == "ttl":
 		return reply.V2Errorf(apierror.V2TTLNaN, `"ttl" must be a whole number of seconds`)
+	case wrong.Field == "keys":
+		return reply.V2Errorf(apierror.V2InvalidField, `"keys" must be a whole number`)
 	case wrong.Field == "prevIndex":
 		return reply.V2Errorf(apierror.V2IndexNaN, `"prevIndex" must be a whole number`)
 	}
@@ -119,7 +126,7 @@ func (o *batchOp) command(base64 bool, now time.Time) (store.Command, *reply.V2E
 	c := store.Command{
 		Op: batchOps[o.Op].op, Key: store.ParseKey(o.Key), Value: o.Value,
 		Dir: o.Dir || o.Recursive, Recursive: o.Recursive, Refresh: o.Refresh,
-		PrevIndex: o.PrevIndex, Absent: o.PrevExist != nil && !*o.PrevExist,
+		PrevIndex: o.PrevIndex, Absent: o.PrevExist != nil && !*o.PrevExist, Keys: o.Keys,
 	}
 	if e := o.checkFields(); e != nil {
 		return c, e
@@ -151,7 +158,7 @@ func (o *batchOp) checkFields() *reply.V2Error {
 	kind, known := batchOps[o.Op]
 	switch {
 	case !known:
-		return reply.V2Errorf(apierror.V2InvalidField, `"op" must be set, create, createInOrder, update, compareAndSwap, delete, compareAndDelete or check`)
+		return reply.V2Errorf(apierror.V2InvalidField, `"op" must be set, create, createInOrder, update, compareAndSwap, delete, compareAndDelete, check or checkDir`)
 	case o.Key == "":
 		return reply.V2Errorf(apierror.V2InvalidField, `"key" is missing`)
 	case o.Encoding != "" && o.Encoding != "base64":
@@ -162,7 +169,7 @@ func (o *batchOp) checkFields() *reply.V2Error {
 		given bool
 	}{
 		{"value", o.Value != ""}, {"ttl", o.TTL != nil}, {"dir", o.Dir}, {"recursive", o.Recursive}, {"refresh", o.Refresh},
-		{"prevValue", o.PrevValue != nil}, {"prevIndex", o.PrevIndex != 0}, {"prevExist", o.PrevExist != nil},
+		{"prevValue", o.PrevValue != nil}, {"prevIndex", o.PrevIndex != 0}, {"prevExist", o.PrevExist != nil}, {"keys", o.Keys != 0},
 	} {
 		if f.given && !slices.Contains(kind.fields, f.name) {
 			return reply.V2Errorf(apierror.V2InvalidField, "%s does not take %q, only %s", o.Op, f.name, strings.Join(kind.fields, ", "))
