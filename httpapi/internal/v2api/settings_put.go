@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/audit"
@@ -26,12 +27,14 @@ import (
 // the versions that were read. If a condition fails, it starts again. Only then does it know whether the view has
 // changed, or whether a key was just rewritten with the same value.
 //
-// A batch has no condition for "nothing was added to this directory". So a key that is created between the read and
-// the batch, and that the document lacks, neither fails the view nor is pruned.
+// The batch checks the whole directory, or the lists of a merge, so a key that was added meanwhile fails it too. Only
+// single keys are checked below formats.ClusterDirCheck, and where a key that the view omits is written constantly.
 
 const (
 	// maxSettingsAttempts is also how many simultaneous requests are sure to succeed, since one wins each round.
 	maxSettingsAttempts = 32
+	// maxIdleRaces is how many races in a row may leave the view as it was, before only single keys are checked.
+	maxIdleRaces = 8
 	// settingsNodeBytes is about the memory that a PUT needs for a node, apart from its key and value.
 	settingsNodeBytes = 200
 )
@@ -44,6 +47,10 @@ type settingsPut struct {
 	prune, hidden, dryRun bool
 	document              *settingsDocument
 	share                 budget.Share
+
+	keysOnly  bool   // the batch has no check of a directory
+	lastView  string // of the previous attempt
+	idleRaces int
 }
 
 // settingsResult is the outcome of a settingsPut.
@@ -170,6 +177,7 @@ func (p *settingsPut) attempt(ctx context.Context) (*settingsResult, error) {
 		return nil, &store.Error{Code: store.CodeCompareFailed, Index: result.position.Index, Cause: fmt.Sprintf(
 			`nothing was changed, because the values in %s are not those of "view"; read them again, with the same "hidden" as here`, p.dir)}
 	}
+	p.noteView(result.view)
 	plan, err := p.plan(present)
 	if err != nil {
 		return nil, err
@@ -179,7 +187,7 @@ func (p *settingsPut) attempt(ctx context.Context) (*settingsResult, error) {
 	if len(plan.steps) == 0 {
 		return result, nil
 	}
-	ops, err := p.batchOf(plan)
+	ops, err := p.batchOf(plan, present)
 	if err != nil {
 		return nil, err
 	}
@@ -188,6 +196,10 @@ func (p *settingsPut) attempt(ctx context.Context) (*settingsResult, error) {
 		return result, p.mayWrite(ctx, &batch)
 	}
 	a, err := p.backend.Do(ctx, batch, 0)
+	if rejected, ok := errors.AsType[*store.Error](err); ok && rejected.Code == store.CodeInvalidField && ops[0].Op == store.OpCheckDir {
+		p.keysOnly = true
+		return p.attempt(ctx)
+	}
 	if hasRaced(err) {
 		return nil, undoapi.ErrRaced
 	}
@@ -195,6 +207,16 @@ func (p *settingsPut) attempt(ctx context.Context) (*settingsResult, error) {
 		return nil, err
 	}
 	return &settingsResult{position: a, index: a.Index, view: p.viewOf(plan.after), steps: plan.steps, spared: plan.spared}, nil
+}
+
+// noteView counts the attempts that find the view of the one before.
+func (p *settingsPut) noteView(view string) {
+	if view != p.lastView {
+		p.lastView, p.idleRaces = view, 0
+		return
+	}
+	p.idleRaces++
+	p.keysOnly = p.keysOnly || p.idleRaces == maxIdleRaces
 }
 
 // mayWrite fails as a command would for lack of a permission.
@@ -229,11 +251,12 @@ func (p *settingsPut) read(ctx context.Context) (present []undo.Node, _ *setting
 }
 
 // batchOf returns the operations of a plan, if they fit into a batch and leave a directory that a GET can serve.
-func (p *settingsPut) batchOf(plan *settingsPlan) ([]store.Command, error) {
-	ops := plan.checks
+func (p *settingsPut) batchOf(plan *settingsPlan, present []undo.Node) ([]store.Command, error) {
+	var ops []store.Command
 	for _, step := range plan.steps {
 		ops = appendOps(ops, step)
 	}
+	ops = slices.Concat(p.guards(plan, present, len(ops)), ops)
 	// This comes first, because the errors below advise "witanctl load", which the same limits would stop.
 	if err := p.checkLimits(ops); err != nil {
 		return nil, err
@@ -246,9 +269,8 @@ func (p *settingsPut) batchOf(plan *settingsPlan) ([]store.Command, error) {
 		dirBytes += len(n.Key) - len(p.document.prefix) + len(n.Value)
 	}
 	switch {
-	case len(ops) > store.MaxBatchOps:
-		return nil, documentTooLarge("it needs %d operations, including %d that guard unchanged keys, and a batch has at most %d",
-			len(ops), len(plan.checks), store.MaxBatchOps)
+	case !store.FitsBatch(ops):
+		return nil, documentTooLarge("it needs %d operations, including its guards, and a batch has at most %d", len(ops), store.MaxBatchOps)
 	case batchBytes > p.config.MaxBatchBytes:
 		return nil, documentTooLarge("it needs %d bytes, more than --max-batch-bytes %d allows", batchBytes, p.config.MaxBatchBytes)
 	case len(plan.after) > maxSettingsNodes || dirBytes > maxSettingsBytes:

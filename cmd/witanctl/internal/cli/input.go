@@ -76,13 +76,16 @@ func (a *App) AskNewPassword(ctx context.Context, prompt string) (string, error)
 // Confirm asks a question that is answered with yes or no. Without a terminal
 // the answer is yes.
 func (a *App) Confirm(ctx context.Context, question string) bool {
-	if !IsTerminal(a.Stdin) || !IsTerminal(a.Stderr) {
+	if !a.CanConfirm() {
 		return true
 	}
 	fmt.Fprint(a.Stderr, Escape(question)+" [y/N] ")
 	answer, _ := a.readLine(ctx)
 	return strings.EqualFold(answer, "y") || strings.EqualFold(answer, "yes")
 }
+
+// CanConfirm reports whether Confirm has somebody to ask.
+func (a *App) CanConfirm() bool { return IsTerminal(a.Stdin) && IsTerminal(a.Stderr) }
 
 // readLine reads byte by byte, because a value may follow the line.
 func (a *App) readLine(ctx context.Context) (string, error) {

@@ -56,7 +56,7 @@ type writer interface {
 	// limits returns the size of a batch that a server with default settings takes.
 	limits() batchLimits
 	// send makes all changes or none, and returns the indexes of their events. Those are 0 if nothing had to be written.
-	send(ctx context.Context, changes []Change) (undo.Span, error)
+	send(ctx context.Context, changes []Change, guard Guard) (undo.Span, error)
 	// check returns an error if the server would reject a change for its size or for the user's roles.
 	check(ctx context.Context, changes iter.Seq[Change]) error
 }
@@ -70,6 +70,9 @@ type batchLimits struct {
 
 // ApplyOptions are the options of Apply. Each may be nil.
 type ApplyOptions struct {
+	// Guards, the strongest first, are for changes that fit into one batch. Those are then made as a whole, or the
+	// error is a *RacedError.
+	Guards []Guard
 	// MaySkip says whether the other changes are made after this one has met ErrChanged.
 	MaySkip func(Change) bool
 	// BeforeSplit is called before the first write, if the changes take several batches.
@@ -84,6 +87,11 @@ type ApplyOptions struct {
 // If they need several batches, it first checks that the server's limits and the user's roles allow all of them.
 // If it reaches the end but has skipped some, the error is a *SkippedError.
 func Apply(ctx context.Context, s Client, changes iter.Seq[Change], o ApplyOptions) (done int, err error) {
+	if len(o.Guards) > 0 {
+		if done, err := applyWhole(ctx, s, changes, o.Guards); !errors.Is(err, ErrTooLarge) {
+			return done, err
+		}
+	}
 	checked := false
 	sender := skipper{client: s, wrote: o.Wrote, maySkip: o.MaySkip, changed: map[string]bool{}}
 	err = inBatches(changes, s.limits(), func(batch []Change, last bool) error {
@@ -117,7 +125,7 @@ func ApplyAtomically(ctx context.Context, s Client, changes iter.Seq[Change]) er
 			return ErrTooLarge
 		}
 	}
-	_, err := s.send(ctx, batch)
+	_, err := s.send(ctx, batch, Guard{})
 	return err
 }
 

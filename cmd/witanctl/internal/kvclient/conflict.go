@@ -42,7 +42,7 @@ type skipper struct {
 func (s *skipper) send(ctx context.Context, batch []Change) (made int, _ error) {
 	for range maxResends {
 		rest := slices.DeleteFunc(slices.Clone(batch), s.skips)
-		events, err := s.client.send(ctx, rest)
+		events, err := s.client.send(ctx, rest, Guard{})
 		if err == nil {
 			if s.wrote != nil && events.Last != 0 {
 				s.wrote(events)

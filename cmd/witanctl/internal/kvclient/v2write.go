@@ -76,7 +76,7 @@ func (c Change) ops() []client.Op {
 	return []client.Op{{Op: client.OpCompareAndSwap, Key: key, Value: c.New.Value, TTL: c.New.TTL, PrevIndex: c.Old.Index}}
 }
 
-func (s v2) send(ctx context.Context, changes []Change) (undo.Span, error) {
+func (s v2) send(ctx context.Context, changes []Change, guard Guard) (undo.Span, error) {
 	var ops []client.Op
 	for _, change := range changes {
 		if ops = append(ops, change.ops()...); len(ops) > maxBatchOps || len(changes) > 1 && change.isDeep() {
@@ -86,6 +86,8 @@ func (s v2) send(ctx context.Context, changes []Change) (undo.Span, error) {
 	switch {
 	case len(ops) == 0:
 		return undo.Span{}, nil
+	case !guard.isEmpty() && !changes[0].isDeep():
+		return s.sendGuarded(ctx, guard, ops)
 	case len(changes) == 1 && (len(ops) == 1 || changes[0].isDeep()):
 		r, err := sendAlone(ctx, s.client, changes[0])
 		if err != nil {
@@ -94,10 +96,17 @@ func (s v2) send(ctx context.Context, changes []Change) (undo.Span, error) {
 		return undo.Span{First: r.Index, Last: r.Index}, nil
 	}
 	r, err := s.client.Batch(ctx, ops...)
-	if err != nil || len(r.Events) == 0 {
+	if err != nil {
 		return undo.Span{}, explainBatch(err, ops)
 	}
-	return undo.Span{First: r.Events[0].Node.ModifiedIndex, Last: r.Index}, nil
+	return spanOf(r), nil
+}
+
+func spanOf(batch *client.Events) undo.Span {
+	if len(batch.Events) == 0 {
+		return undo.Span{}
+	}
+	return undo.Span{First: batch.Events[0].Node.ModifiedIndex, Last: batch.Index}
 }
 
 // sendAlone makes one change without a batch, into which the largest values and the deepest keys

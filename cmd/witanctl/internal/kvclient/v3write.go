@@ -69,13 +69,13 @@ func IsTooLarge(err error) bool {
 		cli.V3Code(err) == codes.ResourceExhausted && strings.Contains(err.Error(), "larger than max")
 }
 
-func (s *v3) send(ctx context.Context, changes []Change) (undo.Span, error) {
+func (s *v3) send(ctx context.Context, changes []Change, guard Guard) (undo.Span, error) {
 	if len(changes) == 0 {
 		return undo.Span{}, nil
 	}
-	revision, err := s.sendOnce(ctx, changes, false)
+	revision, err := s.sendOnce(ctx, changes, guard, false)
 	if errors.Is(err, rpctypes.ErrLeaseNotFound) { // a short lease has ended since its grant
-		revision, err = s.sendOnce(ctx, changes, true)
+		revision, err = s.sendOnce(ctx, changes, guard, true)
 	}
 	return undo.Span{First: uint64(revision), Last: uint64(revision)}, s.explain(ctx, changes, err)
 }
@@ -99,7 +99,7 @@ func (s *v3) explain(ctx context.Context, changes []Change, err error) error {
 
 func aboutKey(key string, err error) error { return fmt.Errorf("%.200s: %w", cli.Printable(key), err) }
 
-func (s *v3) sendOnce(ctx context.Context, changes []Change, grantAgain bool) (revision int64, _ error) {
+func (s *v3) sendOnce(ctx context.Context, changes []Change, guard Guard, grantAgain bool) (revision int64, _ error) {
 	leases, err := s.grantLeases(ctx, changes, grantAgain)
 	if err != nil {
 		return 0, err
@@ -110,6 +110,9 @@ func (s *v3) sendOnce(ctx context.Context, changes []Change, grantAgain bool) (r
 		if c.New != nil {
 			ops[i] = clientv3.OpPut(c.Key(), c.New.Value, clientv3.WithLease(leases[i]))
 		}
+	}
+	if !guard.isEmpty() {
+		return s.sendGuarded(ctx, guard, conditions, ops)
 	}
 	revision, err = s.txn(ctx, conditions, ops...)
 	switch {

@@ -19,6 +19,7 @@ type Plan struct {
 	wanted    *treefile.Tree
 	unchanged []bool         // by position in wanted
 	old       *treefile.Tree // the current nodes that are replaced or removed
+	read      *readSet
 
 	// Spellings has warnings about the first few nodes that a merge leaves, and that conflict with a wanted key in env.
 	Spellings []string
@@ -40,11 +41,12 @@ type differ struct {
 	prune     bool
 	unchanged []bool
 	old       treefile.Builder
+	read      *readSet
 	spellings []string
 }
 
 func newDiffer(wanted *treefile.Tree, prune bool) *differ {
-	return &differ{wanted: wanted, prune: prune, unchanged: make([]bool, wanted.Len())}
+	return &differ{wanted: wanted, prune: prune, unchanged: make([]bool, wanted.Len()), read: newReadSet(wanted, prune)}
 }
 
 // add takes a current node.
@@ -58,6 +60,7 @@ func (d *differ) add(old treefile.Node) error {
 		} else {
 			d.leave(old)
 		}
+		d.read.add(old, false)
 		return nil
 	}
 	switch n := d.wanted.At(i); {
@@ -70,6 +73,7 @@ func (d *differ) add(old treefile.Node) error {
 	default:
 		d.unchanged[i] = true
 	}
+	d.read.add(old, d.unchanged[i])
 	return nil
 }
 
@@ -96,7 +100,7 @@ func expireAlike(a, b treefile.Node) bool {
 }
 
 func (d *differ) plan() *Plan {
-	return &Plan{wanted: d.wanted, unchanged: d.unchanged, old: d.old.Tree(d.wanted.Layout, d.wanted.Root), Spellings: d.spellings}
+	return &Plan{wanted: d.wanted, unchanged: d.unchanged, old: d.old.Tree(d.wanted.Layout, d.wanted.Root), read: d.read, Spellings: d.spellings}
 }
 
 // Replace returns the plan that makes current equal to wanted.

@@ -15,8 +15,8 @@ import (
 func anyChange(kvclient.Change) bool { return true }
 
 // apply is applyAndReport for a command that means the same when it is repeated.
-func apply(ctx context.Context, app *cli.App, s kvclient.Client, changes iter.Seq[kvclient.Change], maySkip func(kvclient.Change) bool) error {
-	_, err := applyAndReport(ctx, app, s, changes, kvclient.ApplyOptions{MaySkip: maySkip})
+func apply(ctx context.Context, app *cli.App, s kvclient.Client, changes iter.Seq[kvclient.Change], o kvclient.ApplyOptions) error {
+	_, err := applyAndReport(ctx, app, s, changes, o)
 	if err != nil && worthRepeating(ctx, err) {
 		return fmt.Errorf("%w; run the command again for the rest", err)
 	}

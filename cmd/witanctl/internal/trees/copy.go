@@ -109,7 +109,7 @@ func (p *copier) run(ctx context.Context, s kvclient.Client, args []string) erro
 		return printChanges(ctx, p.app, concat(writes.ByKey(), removals.ByKey()))
 	case p.nonAtomic:
 		// A move that skipped a write would remove the only copy of that value.
-		return apply(ctx, p.app, s, changes, func(c kvclient.Change) bool { return !p.move || c.New == nil })
+		return apply(ctx, p.app, s, changes, kvclient.ApplyOptions{MaySkip: func(c kvclient.Change) bool { return !p.move || c.New == nil }})
 	}
 	err = kvclient.ApplyAtomically(ctx, s, changes)
 	if errors.Is(err, kvclient.ErrTooLarge) || errors.Is(err, kvclient.ErrSeveralGroups) {

@@ -44,6 +44,8 @@ func readFile[T any](ctx context.Context, app *cli.App, verb, name string, parse
 type loader struct {
 	review
 	treefile.Options
+
+	approved string // the ID of the only plan that may be carried out, or ""
 }
 
 func loadCommand(app *cli.App) *cobra.Command {
@@ -80,10 +82,9 @@ exceeds the server's limits or your permissions. In .properties and .env files,
 duplicates are allowed and the last one wins. If a file contains several
 documents, choose one with --document. TTLs start again when they are loaded.
 
-load shows the changes first, and asks for confirmation on a terminal. If another
-client modifies a key after that, load skips it, makes the other changes, and
-fails. With --if-unchanged, it stops at that key instead. After a failure or an
-interruption, run the same command again to make the remaining changes.
+load shows the changes first, and asks for confirmation on a terminal. Changes
+that fit into one batch are made as a whole or not at all. If another client has
+changed DIR meanwhile, load plans again, but it never replaces a confirmed plan.
 
 load never creates, changes or deletes the keys with which clients hold or await
 a lock or an election, not even with --prune.
@@ -92,7 +93,9 @@ If the jobs of a queue or the messages of a topic need new IDs to work in this
 cluster, load writes nothing unless you add --renumber.
 
 A large file takes several batches, so it is not loaded atomically. load then
-prints the undo command that reverts all of them.
+prints the undo command that reverts all of them. If another client modifies a key
+meanwhile, load skips it, makes the other changes, and fails. With --if-unchanged,
+it stops at that key instead. Run the command again for the remaining changes.
 
 You can load a dump of either API into the other. v2 rejects a key that is not a
 clean path, or that also has keys below it. v3 skips empty directories with a
@@ -160,7 +163,7 @@ func (l *loader) load(ctx context.Context, s kvclient.Client, args []string) err
 		l.app.Warnf("Reading %s as %s.", l.Name, file.Format)
 	}
 	warn(l.app, file)
-	return l.run(ctx, s, wanted)
+	return l.deploy(ctx, s, wanted)
 }
 
 func warn(app *cli.App, file *treefile.File) {
@@ -194,7 +197,7 @@ func importCommand(app *cli.App) *cobra.Command {
 			if !app.JSON() {
 				fmt.Fprintf(app.Stdout, "starting to import snapshot %s with %d clients\n", app.Name(file), clients)
 			}
-			if err := apply(ctx, app, s, changes.InOrder(), anyChange); err != nil {
+			if err := apply(ctx, app, s, changes.InOrder(), kvclient.ApplyOptions{MaySkip: anyChange}); err != nil {
 				return err
 			}
 			return app.Result(map[string]int{"nodes": snapshot.Tree.Len()}, "finished importing %d keys", snapshot.Tree.Len())

@@ -45,36 +45,9 @@ func (r *review) run(ctx context.Context, s kvclient.Client, wanted *treefile.Tr
 	if err != nil {
 		return err
 	}
-	p, err := r.compare(ctx, s, wanted)
+	p, err := r.plan(ctx, s, wanted)
 	if err != nil {
 		return err
-	}
-	for _, dir := range r.spared {
-		if p.LeaveBelow(dir, coord.FitsLayout) > 0 {
-			r.app.Warnf("Left %s alone, apart from any settings in it; to roll back a queue or a topic, name its directory.", dir)
-		}
-	}
-	if r.leaveExpiring {
-		left, err := p.LeaveExpiring(ctx, s)
-		if err != nil {
-			return err
-		}
-		if left > 0 {
-			r.app.Warnf("Left %s alone; --expiring includes such keys.", cli.Count(left, "expiring key"))
-		}
-	}
-	if !r.touchContenders {
-		if err := leaveContenders(r.app, p); err != nil {
-			return err
-		}
-	}
-	if err := r.checkUnchanged(p, wanted); err != nil {
-		return err
-	}
-	p.LeaveUnknown(wanted)
-	warnOfUnknown(r.app, "left alone", wanted)
-	for _, warning := range p.Spellings {
-		r.app.Warnf("Warning: %s.", warning)
 	}
 	if (r.ownPast || r.unedited) && plan.Count(p.ByKey()) > 0 {
 		r.warnOfParents(ctx, s, wanted)
@@ -87,6 +60,42 @@ func (r *review) run(ctx context.Context, s kvclient.Client, wanted *treefile.Tr
 		return nil
 	}
 	return cmp.Or(r.carryOut(ctx, s, p), failIfMisnamed(misnamed))
+}
+
+// plan returns the changes that lead to the wanted tree, without those that the command leaves alone.
+func (r *review) plan(ctx context.Context, s kvclient.Client, wanted *treefile.Tree) (*plan.Plan, error) {
+	p, err := r.compare(ctx, s, wanted)
+	if err != nil {
+		return nil, err
+	}
+	for _, dir := range r.spared {
+		if p.LeaveBelow(dir, coord.FitsLayout) > 0 {
+			r.app.Warnf("Left %s alone, apart from any settings in it; to roll back a queue or a topic, name its directory.", dir)
+		}
+	}
+	if r.leaveExpiring {
+		left, err := p.LeaveExpiring(ctx, s)
+		if err != nil {
+			return nil, err
+		}
+		if left > 0 {
+			r.app.Warnf("Left %s alone; --expiring includes such keys.", cli.Count(left, "expiring key"))
+		}
+	}
+	if !r.touchContenders {
+		if err := leaveContenders(r.app, p); err != nil {
+			return nil, err
+		}
+	}
+	if err := r.checkUnchanged(p, wanted); err != nil {
+		return nil, err
+	}
+	p.LeaveUnknown(wanted)
+	warnOfUnknown(r.app, "left alone", wanted)
+	for _, warning := range p.Spellings {
+		r.app.Warnf("Warning: %s.", warning)
+	}
+	return p, nil
 }
 
 // warnOfParents names the nearest missing directory above the tree that may have had a TTL, because writing the tree
@@ -140,7 +149,7 @@ func (r *review) carryOut(ctx context.Context, s kvclient.Client, p changeSet) (
 	if r.write != nil {
 		err = r.write(ctx, s, p.InOrder())
 	} else {
-		err = apply(ctx, r.app, s, p.InOrder(), func(kvclient.Change) bool { return !r.ifUnchanged })
+		err = apply(ctx, r.app, s, p.InOrder(), kvclient.ApplyOptions{MaySkip: r.maySkip})
 	}
 	if err != nil {
 		return err
@@ -148,6 +157,8 @@ func (r *review) carryOut(ctx context.Context, s kvclient.Client, p changeSet) (
 	r.app.Warnf("Made %s.", count)
 	return nil
 }
+
+func (r *review) maySkip(kvclient.Change) bool { return !r.ifUnchanged }
 
 func (r *review) compare(ctx context.Context, s kvclient.Client, wanted *treefile.Tree) (*plan.Plan, error) {
 	if r.ifUnchanged && wanted.Index == 0 {

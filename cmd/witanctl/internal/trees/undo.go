@@ -226,7 +226,7 @@ func (u *undoer) explain(err error) error {
 }
 
 func (u *undoer) writeSteps(ctx context.Context, s kvclient.Client, changes iter.Seq[kvclient.Change]) error {
-	err := apply(ctx, u.app, s, changes, func(kvclient.Change) bool { return u.skipChanged })
+	err := apply(ctx, u.app, s, changes, kvclient.ApplyOptions{MaySkip: func(kvclient.Change) bool { return u.skipChanged }})
 	if errors.Is(err, kvclient.ErrChanged) && !u.skipChanged {
 		return cli.WithHint(err, "if a program keeps writing that key, add --skip-changed")
 	}

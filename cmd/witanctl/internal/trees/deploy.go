@@ -1,0 +1,101 @@
+package trees
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/plan"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+)
+
+// A load is an optimistic transaction: it reads, plans, and sends one batch that is guarded by what it has read. If the
+// guard fails, it starts again.
+
+const (
+	// maxAttempts is also how many simultaneous loads are sure to succeed, since one wins each round.
+	maxAttempts = 32
+	// maxIdleRaces is how many races in a row may leave the plan as it was. They come from a writer that is no
+	// deployment, such as a heartbeat, and would go on for ever. So the next weaker guard is used from then on.
+	maxIdleRaces = 8
+	// maxRacePause is the longest random pause before another attempt.
+	maxRacePause = 20 * time.Millisecond
+)
+
+// deploy makes the cluster's keys the wanted ones.
+func (l *loader) deploy(ctx context.Context, s kvclient.Client, wanted *treefile.Tree) error {
+	wanted, err := l.fitIDs(ctx, s, wanted)
+	if err != nil {
+		return err
+	}
+	var shown string // the ID of the last plan
+	var idleRaces, firstGuard int
+	for range maxAttempts {
+		p, err := l.plan(ctx, s, wanted)
+		if err != nil {
+			return err
+		}
+		id, changesKeys := p.ID()
+		if id != shown || !changesKeys {
+			if id != shown && shown != "" {
+				l.app.Warnf("Another client has changed the keys meanwhile, so there is a new plan.")
+			}
+			if proceed, err := l.present(ctx, p, id, changesKeys); !proceed {
+				return err
+			}
+		}
+		if id != shown {
+			shown, idleRaces = id, 0
+		}
+		guards := p.Guards()
+		firstGuard = min(firstGuard, len(guards)-1)
+		err = apply(ctx, l.app, s, p.InOrder(), kvclient.ApplyOptions{Guards: guards[firstGuard:], MaySkip: l.maySkip})
+		if err == nil {
+			l.app.Warnf("Made %s.", cli.Count(plan.Count(p.ByKey()), "change"))
+			return nil
+		}
+		race, raced := errors.AsType[*kvclient.RacedError](err)
+		if !raced {
+			return err
+		}
+		idleRaces++
+		if idleRaces == maxIdleRaces {
+			firstGuard += race.Guard + 1
+			idleRaces = 0
+		}
+		time.Sleep(rand.N(maxRacePause)) //nolint:gosec // jitter
+	}
+	return fmt.Errorf("nothing was changed, because other clients keep writing to %s; run the command again", cli.Printable(treefile.Below(wanted.Root)))
+}
+
+// present shows a plan, and reports whether it is to be carried out.
+func (l *loader) present(ctx context.Context, p *plan.Plan, id string, changesKeys bool) (proceed bool, _ error) {
+	changes := plan.Count(p.ByKey())
+	if changes == 0 {
+		l.app.Warnf("Nothing to change.")
+		return false, nil
+	}
+	if !l.quiet {
+		if err := printChanges(ctx, l.app, p.ByKey()); err != nil {
+			return false, err
+		}
+	}
+	count := cli.Count(changes, "change")
+	switch {
+	case changesKeys && l.approved != "" && l.approved != id:
+		return false, fmt.Errorf("nothing was changed, because the plan is now %s and not the approved one; review it again", id)
+	case l.dryRun:
+		l.app.Warnf("Would make %s.", count)
+		return false, nil
+	case l.yes || l.approved != "" || !l.app.CanConfirm():
+		return true, nil
+	case !l.app.Confirm(ctx, "Make "+count+"?"):
+		return false, cli.Plainf("Nothing was changed.")
+	}
+	l.approved = id
+	return true, nil
+}
