@@ -9,6 +9,9 @@ import (
 	"fmt"
 	"os"
 	"strings"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 const begin, end = "-----BEGIN ", "-----END "
@@ -46,10 +49,13 @@ func readBlocks(path, kind string) ([]block, error) {
 	if err != nil {
 		return nil, err
 	}
-	all := split(plainText(data))
+	text := plainText(data)
+	all := split(text)
 	switch {
 	case len(data) == 0:
 		return nil, errors.New("the file is empty")
+	case strings.Contains(text, "-\x00-\x00-\x00-\x00-"): // those blocks would be skipped in silence
+		return nil, errors.New("the file has UTF-16 without a byte order mark at its start; save it as UTF-8")
 	case len(all) == 0 && isPKCS12(data):
 		return nil, errors.New("this is a PKCS #12 archive; convert it to PEM with openssl pkcs12 -noenc")
 	case len(all) == 0 && data[0] != asn1Sequence:
@@ -76,10 +82,10 @@ func isPKCS12(der []byte) bool {
 	return len(der) > 8 && der[0] == asn1Sequence && bytes.Contains(der[2:8], []byte{2, 1, 3, asn1Sequence})
 }
 
-// plainText undoes what Windows and cat do to PEM. PEM is ASCII, so dropping zero bytes and byte
-// order marks decodes UTF-16, also where files of several encodings were joined.
+// plainText undoes what Windows and cat do to PEM. The second of two joined files may have its own byte order mark.
 func plainText(data []byte) string {
-	text := strings.NewReplacer("\x00", "", "\xff", "", "\xfe", "", "\ufeff", "").Replace(string(data))
+	decoded, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), data) // decoders replace what is invalid
+	text := strings.ReplaceAll(string(decoded), "\ufeff", "")
 	return strings.NewReplacer("\r\n", "\n", "\r", "\n", "-----"+begin, "-----\n"+begin).Replace(text)
 }
 

@@ -47,16 +47,15 @@ func TestWaysOfSaving(t *testing.T) {
 		}
 	}
 	for name, save := range map[string]func(string) string{
-		"BOM":            func(s string) string { return "\ufeff" + s },
-		"CRLF":           strings.NewReplacer("\n", "\r\n").Replace,
-		"CRLF twice":     strings.NewReplacer("\n", "\r\r\n").Replace,
-		"CR":             strings.NewReplacer("\n", "\r").Replace,
-		"indented":       strings.NewReplacer("\n", " \n  ").Replace,
-		"no last LF":     strings.TrimSpace,
-		"with text":      func(s string) string { return "Bag Attributes\n# " + strings.ReplaceAll(s, "\n", "\n# ") + "\n" + s },
-		"UTF-16":         utf16(unicode.LittleEndian, unicode.UseBOM),
-		"UTF-16BE":       utf16(unicode.BigEndian, unicode.UseBOM),
-		"UTF-16, no BOM": utf16(unicode.LittleEndian, unicode.IgnoreBOM),
+		"BOM":        func(s string) string { return "\ufeff" + s },
+		"CRLF":       strings.NewReplacer("\n", "\r\n").Replace,
+		"CRLF twice": strings.NewReplacer("\n", "\r\r\n").Replace,
+		"CR":         strings.NewReplacer("\n", "\r").Replace,
+		"indented":   strings.NewReplacer("\n", " \n  ").Replace,
+		"no last LF": strings.TrimSpace,
+		"with text":  func(s string) string { return "Bag Attributes\n# " + strings.ReplaceAll(s, "\n", "\n# ") + "\n" + s },
+		"UTF-16":     utf16(unicode.LittleEndian, unicode.UseBOM),
+		"UTF-16BE":   utf16(unicode.BigEndian, unicode.UseBOM),
 	} {
 		joined := file(t, save(read(t, cert.File))+save(read(t, ca.File))+save(read(t, cert.KeyFile))) // as by cat
 		if pair, err := pemfile.KeyPair(joined, joined); err != nil || len(pair.Certificate) != 2 || !pair.Leaf.Equal(cert.Leaf) {
@@ -65,6 +64,10 @@ func TestWaysOfSaving(t *testing.T) {
 		if cas, skipped, err := pemfile.Authorities(joined); len(cas) != 2 || skipped != nil || err != nil {
 			t.Errorf("%s: %d CAs, %v, %v", name, len(cas), skipped, err)
 		}
+	}
+	mixed := read(t, cert.File) + utf16(unicode.LittleEndian, unicode.UseBOM)(read(t, ca.File))
+	if _, _, err := pemfile.Authorities(file(t, mixed)); err == nil || !strings.Contains(err.Error(), "save it as UTF-8") {
+		t.Errorf("UTF-16 after UTF-8: %v", err)
 	}
 	key, _ := x509.MarshalPKCS8PrivateKey(cert.PrivateKey)
 	if _, err := pemfile.KeyPair(file(t, string(cert.Leaf.Raw)), file(t, string(key))); err != nil {

@@ -2,7 +2,6 @@ package treefile
 
 import (
 	"errors"
-	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -24,6 +23,8 @@ const (
 	// with the mark's first half.
 	commentMark = commentCut + " "
 	commentCut  = "\x00c"
+
+	quoteAdvice = "put a value of several lines in quotes"
 )
 
 var (
@@ -41,19 +42,17 @@ var (
 
 // decodeEnv reads a .env file. The last value of a name counts.
 func (l *loader) decodeEnv(text string) (map[string]value, error) {
-	guessed := l.encoding == nil && !utf8.ValidString(text)
 	text = normalizeEnv(text)
 	if err := checkQuotes(text); err != nil {
 		return nil, err
 	}
-	variables, err := parseEnv(text, func(word string) {
-		l.warnOfLine(text, word+"\n", `has no "=", and is left out`)
-	})
+	lines, err := checkStatements(text)
 	if err != nil {
 		return nil, err
 	}
-	if _, found := variables[""]; found {
-		return nil, errors.New(`a line has no name before its "="`)
+	variables, err := parseEnv(text)
+	if err != nil {
+		return nil, err
 	}
 	if err := l.resolveReferences(text, variables); err != nil {
 		return nil, err
@@ -61,9 +60,10 @@ func (l *loader) decodeEnv(text string) (map[string]value, error) {
 	entries := map[string]value{}
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
 		content := strings.ReplaceAll(variables[name], escapedDollar, "$")
-		entries[name] = value{Kind: scalar, Text: content}
+		entries[name] = value{Kind: scalar, Text: content, Line: lines[name]}
 		if strings.Trim(content, "=") == "" && VariableName(name) != name {
-			l.warnOfLine(text, name+"=", "has no value, and env will pass it under another name") // or it is the end of some base64
+			// The name is not quoted, because it may be the end of a secret in base64.
+			l.warnf("line %d has no value, and env will pass it under another name; %s", lines[name], quoteAdvice)
 		} else {
 			l.warnOfName(name, variables)
 		}
@@ -71,9 +71,7 @@ func (l *loader) decodeEnv(text string) (map[string]value, error) {
 			l.warnf("the value of %q keeps its backticks, which Node would take for quotes", name)
 		}
 		if !utf8.ValidString(content) {
-			l.note(name, "values that are not UTF-8 are stored byte for byte; "+encodingAdvice)
-		} else if guessed && !isASCII(name+content) {
-			l.noteGuess(name, "UTF-8 anyway")
+			return nil, errNotUTF8(lines[name])
 		}
 	}
 	for _, match := range innerHash.FindAllStringSubmatch(text, -1) {
@@ -84,18 +82,49 @@ func (l *loader) decodeEnv(text string) (map[string]value, error) {
 	return entries, nil
 }
 
-// parseEnv returns the unexpanded values, which may contain escapedDollar. It calls bare for each line without a "=".
-func parseEnv(text string, bare func(word string)) (map[string]string, error) {
+// checkStatements fails at the first line that is neither a comment nor a part of an assignment. It returns the last line
+// at which each name is assigned.
+func checkStatements(text string) (lines map[string]int, _ error) {
+	lines = map[string]int{}
+	number, done := 1, 0
+	skipTo := func(end int) error {
+		for line := range strings.Lines(text[done:end]) {
+			switch content := strings.TrimSpace(line); {
+			case content == "", content[0] == '#':
+			case content[0] == '=':
+				return errorAt(number, `there is no name before the "="`)
+			default:
+				return errorAt(number, `there is no "="; write NAME=value, and %s`, quoteAdvice)
+			}
+			number += strings.Count(line, "\n")
+		}
+		return nil
+	}
+	for _, at := range envStatement.FindAllStringIndex(text, -1) {
+		if err := skipTo(at[0]); err != nil {
+			return nil, err
+		}
+		statement := text[at[0]:at[1]]
+		name := strings.Fields(statement[:strings.IndexAny(statement, "=:")]) // it may follow "export"
+		if len(name) == 0 {
+			return nil, errorAt(number, `there is no name before the "="`)
+		}
+		if !utf8.ValidString(name[len(name)-1]) {
+			return nil, errNotUTF8(number)
+		}
+		lines[name[len(name)-1]] = number
+		number += strings.Count(statement, "\n")
+		done = at[1]
+	}
+	return lines, skipTo(len(text))
+}
+
+// parseEnv returns the unexpanded values, which may contain escapedDollar.
+func parseEnv(text string) (map[string]string, error) {
 	marked := firstComment.ReplaceAllString(strings.ReplaceAll(text, "$", dollarMark), "${1}"+commentMark+"#")
-	variables, err := dotenv.UnmarshalWithLookup(marked+"\n", func(word string) (string, bool) {
-		bare(word)
-		return "", false
-	})
+	variables, err := dotenv.UnmarshalWithLookup(marked+"\n", func(string) (string, bool) { return "", false })
 	if err != nil {
 		message := strings.Replace(quotedInput.ReplaceAllString(err.Error(), "$1"), `"\x00"`, `"$"`, 1)
-		if strings.ContainsRune(message, utf8.RuneError) {
-			message += "; " + encodingAdvice
-		}
 		return nil, errors.New(message)
 	}
 	for name, content := range variables {
@@ -106,18 +135,6 @@ func parseEnv(text string, bare func(word string)) (map[string]string, error) {
 		variables[name] = unmark.Replace(content)
 	}
 	return variables, nil
-}
-
-// warnOfLine warns of the first line that begins with word. It quotes nothing, because the line may
-// be a part of a secret that lacks its quotes.
-func (l *loader) warnOfLine(text, word, problem string) {
-	place := "a line"
-	if len(l.warnings) < maxWarnings { // each search reads the whole file
-		if at := strings.Index("\n"+text+"\n", "\n"+word); at >= 0 {
-			place = fmt.Sprint("line ", lineAt(text, at))
-		}
-	}
-	l.warnf("%s %s; put a value of several lines in quotes", place, problem)
 }
 
 // warnOfName warns if witanctl env will not pass one of the variables under its own name.

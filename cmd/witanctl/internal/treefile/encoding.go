@@ -2,7 +2,6 @@ package treefile
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"io"
 	"strings"
@@ -20,12 +19,8 @@ import (
 const encodingAdvice = "save the file as UTF-8, or name its encoding, for example with load --encoding windows-1252 " +
 	"if the text is Western European, or --encoding gbk if it is Simplified Chinese"
 
-// encodingAliases are names from Windows and Python that neither IANA nor the WHATWG lists.
-var encodingAliases = map[string]string{"cp932": "shift_jis", "cp949": "euc-kr", "cp950": "big5", "latin-1": "latin1"}
-
 // SetEncoding selects the file's character encoding by name.
 func (o *Options) SetEncoding(name string) error {
-	name = cmp.Or(encodingAliases[strings.ToLower(name)], name)
 	// IANA comes first, because the WHATWG treats ISO 8859-1 as another name of Windows-1252.
 	found, err := ianaindex.IANA.Encoding(name)
 	if err != nil || found == nil {
@@ -63,19 +58,12 @@ func (l *loader) toUTF8(in io.Reader) (io.Reader, error) {
 	if at := bytes.IndexRune(text, utf8.RuneError); at >= 0 {
 		return nil, errorAt(lineAt(string(text), at), "not text in %v; check --encoding", l.encoding)
 	}
-	if utf8.Valid(data) && !isASCII(string(data)) && !bytes.HasSuffix(data, text) {
-		l.warnf("the file is read as %v, but looks like UTF-8; check --encoding", l.encoding)
-	}
 	return bytes.NewReader(text), nil
 }
 
-// noteGuess warns that the name or the value of a setting depends on a guessed encoding.
-func (l *loader) noteGuess(name, guess string) {
-	l.note(name, "the file is not valid UTF-8, and its settings are read as "+guess+", which may garble them; "+encodingAdvice)
-}
-
-func isASCII(text string) bool {
-	return !strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf })
+// errNotUTF8 is the error for a setting in a .properties or .env file. It quotes nothing, since that may be a secret.
+func errNotUTF8(line int) error {
+	return errorAt(line, "a name or a value is not UTF-8; %s", encodingAdvice)
 }
 
 // lineAt returns the number of the line that contains a byte offset.

@@ -34,7 +34,7 @@ func (l *loader) resolveReferences(text string, variables map[string]string) err
 	e := expander{defined: map[string]string{}}
 	refers := map[string]bool{}
 	for _, at := range envStatement.FindAllStringSubmatchIndex(text, -1) {
-		assigned, err := parseEnv(text[at[0]:at[1]], func(string) {})
+		assigned, err := parseEnv(text[at[0]:at[1]])
 		if err != nil {
 			return err
 		}

@@ -3,14 +3,11 @@ package treefile
 import (
 	"encoding/json"
 	"iter"
-	"maps"
 	"regexp"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/magiconair/properties"
-	"golang.org/x/text/encoding/charmap"
 )
 
 const propertySpace = " \t\f"
@@ -21,23 +18,23 @@ var surrogatePair = regexp.MustCompile(`\\\\|\\u[dD][89abAB][[:xdigit:]]{2}\\u[d
 // decodeProperties reads a file as Java's resource bundles do, so the last value of a name counts.
 // As in Spring Boot, the line "#---" begins another document, unless it touches a comment.
 func (l *loader) decodeProperties(text string) (map[string]value, error) {
-	text, guess, err := l.guessEncoding(lineEnds.Replace(text))
-	if err != nil {
-		return nil, err
-	}
-	guessed := map[int]bool{} // the lines whose meaning depends on the guess
 	library := properties.Loader{Encoding: properties.UTF8, DisableExpansion: true}
 	var documents []document
 	var contents []map[string]value
 	begins, previous := true, ""
-	for number, line := range logicalLines(text) {
+	for number, line := range logicalLines(lineEnds.Replace(text)) {
 		if previous != "" && strings.HasPrefix(line, previous[:1]) && (isSeparator(line) || isSeparator(previous)) {
 			begins = len(documents) == 0 || begins && isSeparator(line) // the dashes only frame a comment
 		} else if isSeparator(line) {
 			begins = true
 		}
 		previous = line
-		guessed[number] = guess != "" && !isASCII(line)
+		if isComment(line) {
+			continue
+		}
+		if !utf8.ValidString(line) {
+			return nil, errNotUTF8(number)
+		}
 		p, err := library.LoadBytes([]byte(joinSurrogates(line)))
 		if err != nil { // its text may have the value
 			return nil, errorAt(number, `not a property: the name is empty, or \u lacks its four hex digits; a backslash is written \\`)
@@ -54,34 +51,11 @@ func (l *loader) decodeProperties(text string) (map[string]value, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range slices.Sorted(maps.Keys(contents[i])) {
-		if guessed[contents[i][name].Line] {
-			l.noteGuess(name, guess)
-		}
-	}
 	return contents[i], nil
 }
 
-// guessEncoding returns valid UTF-8, and the encoding that it had to guess, if any. Like Java, it falls back to
-// ISO 8859-1, but not because of a comment.
-func (l *loader) guessEncoding(text string) (decoded, guess string, err error) {
-	if utf8.ValidString(text) {
-		return text, "", nil
-	}
-	for number, line := range logicalLines(text) {
-		if utf8.ValidString(line) || strings.IndexAny(strings.TrimLeft(line, propertySpace), "#!") == 0 {
-			continue
-		}
-		if l.encoding != nil {
-			return "", "", errorAt(number, "not text in %v; check --encoding", l.encoding)
-		}
-		decoded, err = charmap.ISO8859_1.NewDecoder().String(text)
-		return decoded, "ISO 8859-1", err
-	}
-	if l.encoding == nil {
-		guess = "UTF-8 anyway"
-	}
-	return strings.ToValidUTF8(text, "?"), guess, nil
+func isComment(line string) bool {
+	return strings.IndexAny(strings.TrimLeft(line, propertySpace), "#!") == 0
 }
 
 func isSeparator(line string) bool {
@@ -95,11 +69,11 @@ func logicalLines(text string) iter.Seq2[int, string] {
 		var parts []string
 		for i, line := range strings.Split(text+"\n", "\n") {
 			trimmed := strings.TrimLeft(line, propertySpace)
-			isComment := len(parts) == 0 && strings.IndexAny(trimmed, "#!") == 0
+			inComment := len(parts) == 0 && isComment(line)
 			if len(parts) > 0 {
 				line = trimmed
 			}
-			if backslashes := len(line) - len(strings.TrimRight(line, `\`)); backslashes%2 == 1 && !isComment {
+			if backslashes := len(line) - len(strings.TrimRight(line, `\`)); backslashes%2 == 1 && !inComment {
 				parts = append(parts, line[:len(line)-1])
 				continue
 			}

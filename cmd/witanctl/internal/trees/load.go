@@ -68,8 +68,7 @@ load accepts these kinds of file:
       with dots is one key.
 
 Files are read as UTF-8, or as UTF-16 if they have a byte order mark. For any
-other encoding, use --encoding. Without it, a .properties file whose settings are
-not UTF-8 is read as ISO 8859-1, with a warning.
+other encoding, use --encoding.
 
 $NAME, ${NAME} and $$ are stored as text. In a .env file they cause a warning, and
 --expand resolves them from earlier lines of the file, never from the environment.

@@ -56,7 +56,7 @@ export const dumpEnd = (api, position) => `\n],"${KINDS[api].last}":${position}}
 export function decodeFile(bytes) {
   const [a, b] = bytes;
   if (a === 0x1f && b === 0x8b) throw new Error("The file is compressed with gzip. Unpack it first.");
-  const encoding = (a === 0xff && b === 0xfe) || (a && b === 0) ? "UTF-16LE" : (a === 0xfe && b === 0xff) || (a === 0 && b) ? "UTF-16BE" : "UTF-8";
+  const encoding = a === 0xff && b === 0xfe ? "UTF-16LE" : a === 0xfe && b === 0xff ? "UTF-16BE" : "UTF-8";
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes);
   } catch {
