@@ -49,9 +49,10 @@ func envCommand(app *cli.App) *cobra.Command {
 		Short: "Run a command with keys as environment variables",
 		Long: `Run a command with an environment variable for each key below PREFIX. For example,
 PREFIX/db/host becomes DB_HOST. witanctl restarts the command when the variables
-change, and exits with the command's status when it finishes. If PREFIX is
-removed, the command keeps running. Without a command, print the variables in
-shell syntax, which load accepts as a .env file.
+change, and exits with the command's status when it finishes. If PREFIX does not
+exist, the command does not start. If it is removed later, the command keeps
+running. The keys of locks and elections are ignored. Without a command, print
+the variables in shell syntax, which load accepts as a .env file.
 
 With --separator, names are not converted to upper case. For example, --separator __
 turns PREFIX/Logging/LogLevel/Default into Logging__LogLevel__Default.
@@ -97,7 +98,7 @@ cluster.`,
 	f.StringVar(&e.naming.prefix, "name-prefix", "", "prefix for each variable name, so that no key can set PATH or LD_PRELOAD")
 	f.StringVar(&e.naming.separator, "separator", "", "join the parts of a key with this `text` and keep their case, such as __ for .NET")
 	f.BoolVar(&e.pristine, "pristine", false, "do not pass witanctl's own environment to the command")
-	f.BoolVar(&e.allowMissing, "allow-missing", false, "restart without variables when PREFIX is removed")
+	f.BoolVar(&e.allowMissing, "allow-missing", false, "start or restart without variables if PREFIX does not exist")
 	f.BoolVar(&e.once, "once", false, "read the keys once, and ignore later changes")
 	f.StringVar(&signal, "signal", "", "send this signal instead of restarting; the command keeps its old variables")
 	f.DurationVar(&e.delay, "delay", defaultDelay, "time to collect further changes before restarting")
@@ -144,6 +145,7 @@ func (e *envRun) read(ctx context.Context) (*snapshot, error) {
 			return nil, err
 		}
 		e.keys = newSource(space, e.app.Warnf, e.dir, "")
+		e.keys.skipsContenders = true
 	}
 	return e.keys.read(ctx)
 }
@@ -193,10 +195,12 @@ func (e *envRun) first(ctx context.Context) (variables, error) {
 		return nil, why
 	}
 	if !s.found && !e.allowMissing {
-		if cached != nil {
-			return replace(nil, s.missing())
+		vars, err := replace(nil, s.missing())
+		if err != nil {
+			otherapi.AfterRead(ctx, e.app, false, otherapi.Rendered(e.dir))
+			return nil, fmt.Errorf("%w; check the name, or add --allow-missing to go on without variables", err)
 		}
-		fallBack(s.missing().Error()) // only says why there is no cache
+		return vars, nil
 	}
 	vars, err := newVariables(e.naming, s.values)
 	if err == nil {
@@ -209,7 +213,7 @@ func (e *envRun) first(ctx context.Context) (variables, error) {
 		e.app.Warnf("there are no keys below %s", e.dir)
 	}
 	otherapi.AfterRead(ctx, e.app, len(vars) > 0, otherapi.Rendered(e.dir))
-	if (s.found || e.allowMissing) && e.save(vars) {
+	if e.save(vars) {
 		e.warnOfCache(unusable)
 	}
 	return vars, nil

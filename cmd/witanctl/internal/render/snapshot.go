@@ -12,6 +12,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/contender"
 	"github.com/witan-kv/witan/internal/hedge"
 	"github.com/witan-kv/witan/internal/service/servicelist"
 	"github.com/witan-kv/witan/openapi/client"
@@ -23,7 +24,8 @@ type source struct {
 	prefix string // the names in a snapshot are relative to it
 	roots  []string
 
-	registry *registry // only for templates
+	registry        *registry // only for templates
+	skipsContenders bool      // only for env, whose command may take a lock beside its settings
 
 	warnf  warnFunc
 	warned string // the last warning, which is not repeated
@@ -108,6 +110,9 @@ func (src *source) walk(ctx context.Context, at uint64, progress func()) (*snaps
 // add takes a node. In v3 an empty value at a key that ends with a slash stands for a directory. Of
 // several keys with one name, the one that is spelled so wins, and else the first.
 func (s *snapshot) add(n treefile.Node) error {
+	if s.skipsContenders && !n.Dir && contender.Is(n.Key, n.TTL, n.Lease) {
+		return nil
+	}
 	if s.found = true; n.Dir || n.Value == "" && strings.HasSuffix(n.Key, "/") {
 		return nil
 	}
