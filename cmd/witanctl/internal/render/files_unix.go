@@ -12,6 +12,13 @@ import (
 // noFollow keeps an open from following a symbolic link.
 const noFollow = syscall.O_NOFOLLOW
 
+// umask is read before any goroutine can create a file, because the only way to read it is to change it.
+var umask = func() fs.FileMode {
+	mask := unix.Umask(0o077)
+	unix.Umask(mask)
+	return fs.FileMode(mask)
+}()
+
 func ownerOf(info fs.FileInfo) (uid, gid int) {
 	stat := info.Sys().(*syscall.Stat_t)
 	return int(stat.Uid), int(stat.Gid)

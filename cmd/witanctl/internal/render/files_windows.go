@@ -12,6 +12,9 @@ import (
 // noFollow keeps an open from following a symbolic link. os.OpenFile passes it on to CreateFile.
 const noFollow = windows.FILE_FLAG_OPEN_REPARSE_POINT
 
+// umask does not exist on Windows.
+const umask = 0
+
 // ownerOf leaves the owner to the system, which has no numbers for users.
 func ownerOf(fs.FileInfo) (uid, gid int) { return -1, -1 }
 

@@ -31,6 +31,9 @@ func permissionsOf(info fs.FileInfo) permissions {
 // permissions returns the resource's configured permissions, with the existing file's as defaults.
 func (r resource) permissions(existing fs.FileInfo) (p permissions, err error) {
 	p = permissionsOf(existing)
+	if existing == nil && !r.confd { // confd ignores the umask
+		p.mode &^= umask
+	}
 	if r.Mode != "" {
 		mode, err := strconv.ParseUint(strings.TrimPrefix(r.Mode, "0o"), 8, 9)
 		if err != nil {

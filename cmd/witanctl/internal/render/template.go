@@ -59,7 +59,7 @@ files.`,
   witanctl template nginx.tmpl /etc/nginx/nginx.conf --keys /services/web \
     --check 'nginx -t -c {{.src}}' --reload 'nginx -s reload'
   witanctl template --confdir /etc/confd --once
-  witanctl v3 template --confdir /etc/confd    # as with the backend etcdv3`,
+  witanctl v3 template app.conf.tmpl --prefix /app`,
 		Args: cobra.MaximumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error { return t.run(cmd.Context(), cmd.Flags(), args) },
 	}
@@ -68,7 +68,7 @@ files.`,
 	f.StringVar(&t.confdir, "confdir", "", "confd's directory, with confd.toml, conf.d and templates in it")
 	f.StringVar(&t.given.Prefix, "prefix", "", "directory that all keys are relative to")
 	f.StringSliceVar(&t.given.Keys, "keys", nil, "keys and directories to read and watch (default: all below the prefix)")
-	f.StringVar(&t.given.Mode, "mode", "", "file permissions of DEST (default: unchanged, or 0644 for a new file)")
+	f.StringVar(&t.given.Mode, "mode", "", "file permissions of DEST (default: unchanged, or 0644 less the umask for a new file)")
 	f.StringVar(&t.given.Owner, "owner", "", "user that owns DEST, by name or number")
 	f.StringVar(&t.given.Group, "group", "", "group of DEST, by name or number")
 	f.StringVar(&t.given.Check, "check", "", "shell command that validates the new file; {{.src}} expands to the file's path")
@@ -159,8 +159,8 @@ func (t *templateRun) loadConfdir(ctx context.Context, flags *pflag.FlagSet) ([]
 	if err != nil {
 		return nil, err
 	}
-	if s.Backend == "etcdv3" && !t.app.V3() {
-		t.app.Warnf("%s has the backend etcdv3, but the keys of v2 are read; add --api 3 for those of v3", s.file)
+	if s.Backend == "etcdv3" && !t.app.APIChosen {
+		t.app.API = 3
 	}
 	if s.Noop && !flags.Changed("dry-run") {
 		t.dryRun = true
