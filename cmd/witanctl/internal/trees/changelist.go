@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -24,7 +25,9 @@ const (
 
 func changesCommand(app *cli.App) *cobra.Command {
 	o := client.ChangesOptions{Quorum: true}
-	cmd := &cobra.Command{
+	var since string
+	var cmd *cobra.Command
+	cmd = &cobra.Command{
 		Use:   "changes [DIR]",
 		Short: "List who changed which keys of a directory, and when",
 		Long: `List the changes at and below DIR, newest first, even if DIR has been deleted.
@@ -35,8 +38,11 @@ tells you how far back the list is complete.
 The list omits expiring keys, and writes that did not change the value. Of keys
 that changed more than 50 times in a day, it shows only the newest five changes,
 unless you add --all. In v3, it lists the revisions since the last compaction,
-which do not record a user.`,
-		Example:           "  witanctl changes /app\n  witanctl changes --values --limit 1 /app",
+which do not record a user.
+
+--since lists all changes after a time or an index, unless you also give --limit.
+` + whenHelp,
+		Example:           "  witanctl changes /app\n  witanctl changes --since 2h /app\n  witanctl changes --values --limit 1 /app",
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: app.CompleteKeys(1),
 		RunE: withSpace(app, func(ctx context.Context, s kvclient.Client, args []string) error {
@@ -44,7 +50,16 @@ which do not record a user.`,
 				return cli.Usagef("--limit must not be negative")
 			}
 			root := rootArg(s, args, 0)
-			page, err := s.Changes(ctx, root, o)
+			var page *client.ChangePage
+			var err error
+			if cmd.Flags().Changed("since") {
+				if !cmd.Flags().Changed("limit") {
+					o.Limit = 0
+				}
+				page, err = changesSince(ctx, app, s, root, since, o)
+			} else {
+				page, err = s.Changes(ctx, root, o)
+			}
 			if err != nil {
 				return err
 			}
@@ -52,10 +67,41 @@ which do not record a user.`,
 			return cli.Interruptible(ctx, func() error { return printChangeList(app, root, page, o.Values) })
 		}),
 	}
+	cmd.Flags().StringVar(&since, "since", "", "show only the changes after this `time` or index")
 	cmd.Flags().IntVar(&o.Limit, "limit", defaultChanges, "show at most this `number` of changes; 0 shows all")
 	cmd.Flags().BoolVar(&o.Values, "values", false, "show the old and the new values")
 	cmd.Flags().BoolVar(&o.All, "all", false, "also show every change of keys that are rewritten constantly")
 	return cmd
+}
+
+// changesSince is Client.Changes for the changes after a point. The server lists only from the newest change on, so this
+// asks for ever more of them until it has passed the point.
+func changesSince(ctx context.Context, app *cli.App, s kvclient.Client, root, when string, o client.ChangesOptions) (*client.ChangePage, error) {
+	const growth = 8
+	at, err := parsePoint(app, when)
+	if err != nil {
+		return nil, err
+	}
+	if when == "now" {
+		at.Number = math.MaxUint64
+	}
+	// Before the history, the list is all that is known, and its note says where that begins.
+	if err := at.Resolve(ctx, app, s, root); err != nil && !kvclient.IsCompacted(err) {
+		return nil, err
+	}
+	limit := cmp.Or(o.Limit, math.MaxInt)
+	for o.Limit = min(defaultChanges, limit); ; o.Limit = min(o.Limit*growth, limit) {
+		page, err := s.Changes(ctx, root, o)
+		if err != nil {
+			return nil, err
+		}
+		if end := slices.IndexFunc(page.Changes, func(c *client.Change) bool { return c.Index <= at.Number }); end >= 0 {
+			page.Changes, page.Next = page.Changes[:end], 0
+		}
+		if page.Next == 0 || o.Limit == limit {
+			return page, nil
+		}
+	}
 }
 
 func printChangeList(app *cli.App, root string, page *client.ChangePage, values bool) error {
