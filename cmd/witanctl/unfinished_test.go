@@ -44,13 +44,22 @@ func (m *meddler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	proxy.ServeHTTP(w, r)
 }
 
-// TestUnfinishedChanges has a file keys.yaml with 3,500 keys, and these commands:
+func TestUnfinishedChanges(t *testing.T) { runWithMeddler(t, "unfinished") }
+
+func TestLoadMeetsOtherDeployments(t *testing.T) {
+	t.Parallel()
+	for _, api := range []string{"2", "3"} {
+		t.Run("v"+api, func(t *testing.T) { runWithMeddler(t, "races", "WITANCTL_API="+api) })
+	}
+}
+
+// runWithMeddler runs a script with more variables, a file keys.yaml with 3,500 keys, and these commands:
 //
 //	hold N      makes the Nth batch or transaction from now wait
 //	held        waits for that batch
 //	release     lets it go on
 //	holdread    leaves the next request for keys without a response
-func TestUnfinishedChanges(t *testing.T) {
+func runWithMeddler(t *testing.T, script string, variables ...string) {
 	t.Parallel()
 	member, err := url.Parse(witantest.Start(t, "--event-history", "1000", "--keep-versions", "0").URL)
 	if err != nil {
@@ -65,9 +74,10 @@ func TestUnfinishedChanges(t *testing.T) {
 	t.Cleanup(func() { close(m.release); proxy.Close() })
 
 	params := scriptParams()
-	params.Files = []string{"testdata/unfinished.txtar"}
+	params.Files = []string{"testdata/" + script + ".txtar"}
 	params.Setup = func(env *testscript.Env) error {
 		env.Vars = append(env.Vars, testEnv(proxy.URL)...)
+		env.Vars = append(env.Vars, variables...)
 		env.Setenv("MEMBER", member.String())
 		var keys []byte
 		for i := range 3500 {

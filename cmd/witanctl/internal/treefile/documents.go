@@ -1,6 +1,7 @@
 package treefile
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +13,8 @@ import (
 
 // maxListedDocuments is how many documents an error describes.
 const maxListedDocuments = 100
+
+var errManyDocuments = errors.New("there is more than one document")
 
 // labelNames are the settings that tell documents apart in Spring and in Kubernetes. No other value is shown, since
 // it may be a secret.
@@ -60,7 +63,7 @@ func chooseDocument(all []document, number int) (int, error) {
 	case number > len(all):
 		return 0, fmt.Errorf("--document %d: the file has only %s (%s)", number, cli.Count(len(all), "document"), listDocuments(all))
 	case number == 0 && len(all) > 1:
-		return 0, errorAt(all[1].line, "there is more than one document; pick one with --document N (%s)", listDocuments(all))
+		return 0, errorAt(all[1].line, "%w; pick one with --document N (%s)", errManyDocuments, listDocuments(all))
 	}
 	return max(number-1, 0), nil
 }

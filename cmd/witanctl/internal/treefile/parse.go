@@ -27,6 +27,7 @@ type Options struct {
 	Expand     bool   // resolve the references in a .env file
 
 	encoding encoding.Encoding // nil unless SetEncoding was called
+	isLayer  bool              // see ParseLayer
 }
 
 // File is what a file holds.
@@ -34,6 +35,8 @@ type File struct {
 	Tree     *Tree
 	Format   Format
 	Warnings []string // about what cannot be stored as it is
+
+	entries []flatten.Entry // of a layer
 }
 
 // loader collects the content of one file.
@@ -44,6 +47,8 @@ type loader struct {
 	index uint64
 	notes []note
 	lists flatten.Lists
+
+	entries []flatten.Entry // of a layer
 
 	warnings []string
 	unlisted int // warnings beyond maxWarnings
@@ -95,7 +100,7 @@ func parse(in io.Reader, o Options, pieceBytes int) (*File, error) {
 		return nil, err
 	}
 	switch {
-	case chosen != "env" && o.Expand:
+	case chosen != "env" && o.Expand && !o.isLayer:
 		advice := "remove --expand"
 		if chosen == "yaml" && o.Syntax == "" && syntaxOfExtension(strings.ToLower(o.Name)) == "" { // YAML is only the default
 			advice += ", or add --syntax env if it is a .env file"
@@ -174,7 +179,7 @@ func (l *loader) readerOf(format Format) func(value) error {
 }
 
 func (l *loader) file(format Format) (*File, error) {
-	f := &File{Format: format}
+	f := &File{Format: format, entries: l.entries}
 	var emptyDirs []string
 	var err error
 	switch {
@@ -188,7 +193,7 @@ func (l *loader) file(format Format) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if format == Plain {
+	if format == Plain && !l.isLayer {
 		l.warnOfConflicts(f.Tree)
 	}
 	f.Warnings = l.warnings
@@ -199,7 +204,7 @@ func (l *loader) file(format Format) (*File, error) {
 	if (format == V3Dump) == (l.Layout == V3) { // an index says nothing about revisions
 		f.Tree.Index = l.index
 	}
-	if len(emptyDirs) > 0 {
+	if len(emptyDirs) > 0 && !l.isLayer {
 		f.Warnings = append(f.Warnings, emptyDirsWarning(emptyDirs))
 	}
 	for _, n := range l.notes {

@@ -23,5 +23,8 @@ func (l *loader) addPlain(e flatten.Entry) error {
 		l.warnf("the name %q in %q becomes %q, because a key is a path", e.Name, e.Parent, e.Key[len(Below(e.Parent)):])
 	}
 	l.lists.Add(e)
+	if l.isLayer {
+		l.entries = append(l.entries, e)
+	}
 	return l.nodes.add(record{Node: Node{Key: e.Key, Value: e.Text, Dir: e.IsDir()}, line: e.Line, implied: e.IsPath()})
 }

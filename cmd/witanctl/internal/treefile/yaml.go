@@ -80,6 +80,7 @@ func (r *yamlReader) value(n *yaml.Node) (value, error) {
 		v.Kind, v.Each = list, func(visit visitor) error { return r.eachItem(n, visit) }
 	case tag == "!!null":
 		v.Kind, v.Text = null, ""
+		v.Blank = n.Value == "" && n.Style&yaml.TaggedStyle == 0
 	case tag == "!!binary":
 		data, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(n.Value), ""))
 		if err != nil {

@@ -19,38 +19,52 @@ import (
 
 // printChanges prints changes, each marked with +, - or ~.
 func printChanges(ctx context.Context, app *cli.App, changes iter.Seq[kvclient.Change]) error {
-	return cli.Interruptible(ctx, func() error { return writeChanges(app, changes) })
+	return cli.Interruptible(ctx, func() error { return writeChanges(app, changes, changeStyle{}) })
 }
 
-func writeChanges(app *cli.App, changes iter.Seq[kvclient.Change]) error {
+// changeStyle has what load prints differently.
+type changeStyle struct {
+	hideValues bool   // except in JSON
+	plan       string // the ID for JSON, or ""
+}
+
+// plannedChange is the JSON of a change.
+type plannedChange struct {
+	kvclient.Change
+	Plan string `json:"plan,omitempty"`
+}
+
+func writeChanges(app *cli.App, changes iter.Seq[kvclient.Change], style changeStyle) error {
+	describe := func(n *treefile.Node) string {
+		switch {
+		case n.Dir:
+			return cli.Printable(n.Key + "/")
+		case style.hideValues:
+			return cli.Printable(n.Key)
+		}
+		return cli.Printable(n.Key) + " = " + preview(app, n.Value)
+	}
 	out := bufio.NewWriter(app.Stdout)
 	for c := range changes {
 		switch {
 		case app.JSON():
-			if err := app.PrintJSON(c); err != nil {
+			if err := app.PrintJSON(plannedChange{c, style.plan}); err != nil {
 				return err
 			}
 		case c.Old == nil:
-			fmt.Fprintln(out, app.Paint(cli.Green, "+ "+describe(app, c.New)+ttlNote(c)))
+			fmt.Fprintln(out, app.Paint(cli.Green, "+ "+describe(c.New)+ttlNote(c)))
 		case c.New == nil:
-			fmt.Fprintln(out, app.Paint(cli.Red, "- "+describe(app, c.Old)))
-		case c.Old.Value == c.New.Value:
-			fmt.Fprintln(out, app.Paint(cli.Yellow, "~ "+describe(app, c.New)+ttlNote(c)))
+			fmt.Fprintln(out, app.Paint(cli.Red, "- "+describe(c.Old)))
+		case c.Old.Value == c.New.Value, style.hideValues:
+			fmt.Fprintln(out, app.Paint(cli.Yellow, "~ "+describe(c.New)+ttlNote(c)))
 		case isLongText(c.Old.Value + c.New.Value):
 			fmt.Fprintln(out, app.Paint(cli.Yellow, "~ "+cli.Printable(c.Key())+ttlNote(c)))
 			printLineDiff(app, out, c)
 		default:
-			fmt.Fprintln(out, app.Paint(cli.Yellow, "~ "+describe(app, c.Old)+" -> "+preview(app, c.New.Value)+ttlNote(c)))
+			fmt.Fprintln(out, app.Paint(cli.Yellow, "~ "+describe(c.Old)+" -> "+preview(app, c.New.Value)+ttlNote(c)))
 		}
 	}
 	return out.Flush()
-}
-
-func describe(app *cli.App, n *treefile.Node) string {
-	if n.Dir {
-		return cli.Printable(n.Key + "/")
-	}
-	return cli.Printable(n.Key) + " = " + preview(app, n.Value)
 }
 
 // preview makes the empty value visible.

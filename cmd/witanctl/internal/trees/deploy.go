@@ -24,6 +24,9 @@ const (
 	maxIdleRaces = 8
 	// maxRacePause is the longest random pause before another attempt.
 	maxRacePause = 20 * time.Millisecond
+
+	// exitDrift is the status of --exit-code. No error has it.
+	exitDrift = 10
 )
 
 // deploy makes the cluster's keys the wanted ones.
@@ -75,27 +78,51 @@ func (l *loader) deploy(ctx context.Context, s kvclient.Client, wanted *treefile
 // present shows a plan, and reports whether it is to be carried out.
 func (l *loader) present(ctx context.Context, p *plan.Plan, id string, changesKeys bool) (proceed bool, _ error) {
 	changes := plan.Count(p.ByKey())
-	if changes == 0 {
-		l.app.Warnf("Nothing to change.")
-		return false, nil
+	// The empty directory of a lock is neither drift nor a reason to reject a plan.
+	if !changesKeys && (l.exitCode || l.approved != "") {
+		changes = 0
 	}
-	if !l.quiet {
-		if err := printChanges(ctx, l.app, p.ByKey()); err != nil {
-			return false, err
-		}
+	differs := changes > 0 && l.approved != "" && l.approved != id
+	var printedID string
+	if l.dryRun || differs {
+		printedID = id
+	}
+	if err := cli.Interruptible(ctx, func() error { return l.printPlan(p, changes > 0, printedID) }); err != nil {
+		return false, err
 	}
 	count := cli.Count(changes, "change")
 	switch {
-	case changesKeys && l.approved != "" && l.approved != id:
-		return false, fmt.Errorf("nothing was changed, because the plan is now %s and not the approved one; review it again", id)
+	case changes == 0:
+		l.app.Warnf("Nothing to change.")
+		return false, nil
+	case differs:
+		return false, errors.New("nothing was changed, because the plan is not the one that was approved: the files or the keys have changed since; review the new plan")
 	case l.dryRun:
 		l.app.Warnf("Would make %s.", count)
+		if l.exitCode {
+			return false, cli.Exit(exitDrift)
+		}
 		return false, nil
-	case l.yes || l.approved != "" || !l.app.CanConfirm():
+	case l.yes, l.approved != "", !l.app.CanConfirm():
 		return true, nil
 	case !l.app.Confirm(ctx, "Make "+count+"?"):
 		return false, cli.Plainf("Nothing was changed.")
 	}
 	l.approved = id
 	return true, nil
+}
+
+// printPlan prints the changes if there are any, and the ID unless it is "". In JSON the ID is a field of each change,
+// so that every line remains a change.
+func (l *loader) printPlan(p *plan.Plan, hasChanges bool, id string) error {
+	if hasChanges && !l.quiet {
+		style := changeStyle{hideValues: !l.values && !cli.IsTerminal(l.app.Stdout), plan: id}
+		if err := writeChanges(l.app, p.ByKey(), style); err != nil {
+			return err
+		}
+	}
+	if id == "" || (l.app.JSON() && !l.quiet) {
+		return nil
+	}
+	return l.app.Result(map[string]string{"plan": id}, "plan: %s", id)
 }

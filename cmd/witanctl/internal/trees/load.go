@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
@@ -40,20 +41,7 @@ func readFile[T any](ctx context.Context, app *cli.App, verb, name string, parse
 	})
 }
 
-// loader is the command load.
-type loader struct {
-	review
-	treefile.Options
-
-	approved string // the ID of the only plan that may be carried out, or ""
-}
-
-func loadCommand(app *cli.App) *cobra.Command {
-	l := &loader{review: review{app: app}}
-	cmd := &cobra.Command{
-		Use:   "load FILE [DIR]",
-		Short: "Merge a dump, an export of etcd or Consul, or a file of settings into a tree",
-		Long: `Merge a file into the directory DIR. Use "-" to read standard input.
+const loadHelp = `Merge a file into the directory DIR. Use "-" to read standard input.
 load accepts these kinds of file:
 
   A dump, or the response to GET /v2/keys/...?recursive=true
@@ -66,6 +54,14 @@ load accepts these kinds of file:
       but the API sorts 10 before 2; use --list-digits if that matters to your
       clients. A list replaces the stored list, even without --prune. A name
       with dots is one key.
+  A folder
+      DIR is required. Each file becomes one key, byte for byte, and subfolders
+      become directories. .git is skipped. Links must stay within the folder.
+
+--overlay merges another file of settings over FILE, as JSON Merge Patch does: maps
+are merged, lists and values are replaced, and null removes a setting, whose key
+--prune then deletes. The files may have different formats, but must spell each
+setting alike. --syntax and --document apply only to FILE.
 
 Files are read as UTF-8, or as UTF-16 if they have a byte order mark. For any
 other encoding, use --encoding.
@@ -85,6 +81,10 @@ load shows the changes first, and asks for confirmation on a terminal. Changes
 that fit into one batch are made as a whole or not at all. If another client has
 changed DIR meanwhile, load plans again, but it never replaces a confirmed plan.
 
+--dry-run ends with the line "plan: ID". With --plan ID, load fails and writes
+nothing if its changes differ from those, unless there is nothing left to change.
+Outside a terminal, load shows values only with --values or -o json.
+
 load never creates, changes or deletes the keys with which clients hold or await
 a lock or an election, not even with --prune.
 
@@ -99,9 +99,30 @@ it stops at that key instead. Run the command again for the remaining changes.
 You can load a dump of either API into the other. v2 rejects a key that is not a
 clean path, or that also has keys below it. v3 skips empty directories with a
 warning, and gives keys with the same TTL one new lease. A lease from a dump keeps
-its ID, and is granted again for its remaining time if it no longer exists.`,
+its ID, and is granted again for its remaining time if it no longer exists.`
+
+// loader is the command load.
+type loader struct {
+	review
+	treefile.Options
+
+	flags            *pflag.FlagSet
+	overlays         []string
+	values, exitCode bool
+	approved         string // the ID of the only plan that may be carried out, or ""
+}
+
+func loadCommand(app *cli.App) *cobra.Command {
+	l := &loader{review: review{app: app}}
+	cmd := &cobra.Command{
+		Use:   "load FILE [DIR]",
+		Short: "Merge a dump, an export of etcd or Consul, settings or a folder into a tree",
+		Long:  loadHelp,
 		Example: `  witanctl load --dry-run app.yaml
   witanctl load --prune settings.json /app/settings
+  witanctl load base.yaml /app --overlay production.yaml --prune --dry-run
+  witanctl load base.yaml /app --overlay production.yaml --prune --plan ID
+  witanctl load --prune config/ /app/files
   witanctl load --expand .env /app/settings
   witanctl load --encoding gbk sms.properties /app/sms
   consul kv export app/ | witanctl load -
@@ -111,6 +132,11 @@ its ID, and is granted again for its remaining time if it no longer exists.`,
 		RunE: withSpace(app, l.load),
 	}
 	l.bind(cmd)
+	l.flags = cmd.Flags()
+	cmd.Flags().StringArrayVar(&l.overlays, "overlay", nil, "merge this `file` over FILE; may be repeated, and the last one wins")
+	cmd.Flags().StringVar(&l.approved, "plan", "", "write only if the plan has this `ID`, which --dry-run prints")
+	cmd.Flags().BoolVar(&l.exitCode, "exit-code", false, "with --dry-run, exit with 10 if there are changes")
+	cmd.Flags().BoolVar(&l.values, "values", false, "show values even if the output is not a terminal")
 	cmd.Flags().BoolVar(&l.prune, "prune", false, "also remove what is below DIR and not in the file")
 	cmd.Flags().BoolVar(&l.ifUnchanged, "if-unchanged", false, "fail rather than lose a value written since the dump was made")
 	cmd.Flags().BoolVar(&l.renumber, "renumber", false, "change the ids and positions below /queues and /topics, if they would not work in this cluster")
@@ -139,8 +165,14 @@ func (l *loader) load(ctx context.Context, s kvclient.Client, args []string) err
 	if l.ListDigits < 0 || l.ListDigits > maxListDigits {
 		return cli.Usagef("--list-digits must be 0 to %d", maxListDigits)
 	}
+	if l.exitCode && !l.dryRun {
+		return cli.Usagef("--exit-code needs --dry-run")
+	}
+	if l.flags.Changed("plan") && l.approved == "" { // an unset shell variable must not approve every plan
+		return cli.Usagef("--plan needs the ID that --dry-run has printed")
+	}
 	l.Name, l.Layout = args[0], s.Layout()
-	file, err := readFile(ctx, l.app, "load", l.Name, func(in io.Reader) (*treefile.File, error) { return treefile.Parse(in, l.Options) })
+	file, err := l.read(ctx)
 	if err != nil {
 		return err
 	}
