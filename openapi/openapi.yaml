@@ -508,7 +508,7 @@ paths:
         an empty value. A name can be a path such as `db/host`, so you can send back the `values` of a GET. A name that is not a clean path is
         changed, and listed in `renamed`. Not in etcd.
 
-        A list replaces the stored items, even if it is empty and `prune` is not set. The items are the children whose names are numbers, with
+        A list replaces the stored items, even if it is empty and `prune` is not set. The items are the children named 0, 1, 2 and so on, with
         everything below them. Names such as `admins[0]`, with which Spring writes lists, form a list too.
 
         Unchanged values are not written, and keep their TTL. A key that is written has no TTL. You need permission to read the whole directory,

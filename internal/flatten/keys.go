@@ -14,6 +14,8 @@ type Entry struct {
 	Key    string // "/" for the document itself
 	Parent string // the key of the map or list that has it
 	Name   string // as the document spells it
+
+	padded bool // see Naming.ListDigits
 }
 
 // IsDir reports whether e is a map or a list.
@@ -37,6 +39,7 @@ func (n Naming) Walk(root Value, visit func(Entry) error) error {
 }
 
 func (n Naming) walk(e Entry, visit func(Entry) error) error {
+	e.padded = n.ListDigits > 1
 	if err := visit(e); err != nil || !e.IsDir() {
 		return err
 	}

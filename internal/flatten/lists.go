@@ -7,15 +7,17 @@ import "strings"
 //
 // Each list is recorded as the text that precedes the position in its keys: "/admins/", or "/admins[" for names such as
 // admins[0], with which Spring writes lists. Keys are those of Entry.Key.
-type Lists map[string]bool
+type Lists map[string]listNaming
+
+type listNaming struct{ padded bool } // positions may have leading zeros
 
 // Add records the lists that an entry is or belongs to.
 func (l Lists) Add(e Entry) {
 	if e.Kind == List {
-		l[strings.TrimSuffix(e.Key, "/")+"/"] = true
+		l[strings.TrimSuffix(e.Key, "/")+"/"] = listNaming{padded: e.padded}
 	}
 	if name, _, isItem := strings.Cut(e.Key, "[0]"); isItem {
-		l[name+"["] = true
+		l[name+"["] = listNaming{}
 	}
 }
 
@@ -25,8 +27,10 @@ func (l Lists) Find(key string) (list string, found bool) {
 		return "", false
 	}
 	for i := range len(key) {
-		opens := key[i] == '/' || key[i] == '['
-		if opens && beginsWithPosition(key[i:]) && l[key[:i+1]] {
+		if key[i] != '/' && key[i] != '[' {
+			continue
+		}
+		if naming, isList := l[key[:i+1]]; isList && naming.beginsWithPosition(key[i:]) {
 			return key[:i+1], true
 		}
 	}
@@ -34,10 +38,11 @@ func (l Lists) Find(key string) (list string, found bool) {
 }
 
 // beginsWithPosition reports whether text begins with a whole "/12" or "[12]".
-func beginsWithPosition(text string) bool {
+func (n listNaming) beginsWithPosition(text string) bool {
 	rest := strings.TrimLeft(text[1:], "0123456789")
+	digits := text[1 : len(text)-len(rest)]
 	switch {
-	case len(rest) == len(text)-1:
+	case digits == "", len(digits) > 1 && digits[0] == '0' && !n.padded:
 		return false
 	case text[0] == '[':
 		return strings.HasPrefix(rest, "]")
