@@ -11,7 +11,7 @@ import (
 )
 
 func TestScriptLoadsAgain(t *testing.T) {
-	pieces := rapid.SampledFrom([]string{"'", `"`, `\`, `'\''`, "$", "${A}", " ", "#", ": ", "\n", "\r", "\a", "\xff", "é", "a", "0", "\nexport C="})
+	pieces := rapid.SampledFrom([]string{"'", `"`, `\`, `'\''`, "$", "${A}", " ", "#", ": ", "\n", "\r", "\a", "é", "a", "0", "\nexport C="})
 	rapid.Check(t, func(t *rapid.T) {
 		want := variables{}
 		for _, name := range []string{"A", "B"} {

@@ -51,7 +51,7 @@ func TestOverlays(t *testing.T) {
 		{"o.properties", "l[0]=z", `error: o.properties: line 1: "l[0]" does not override "l/0"`},
 		{"o.yaml", "[a]", "error: line 1: an overlay must be a map"},
 		{"o.yaml", "a: 1\n---\na: 2", "error: line 3: there is more than one document; an overlay must have one"},
-		{"o.json", `{"format":"witan-dump/1","root":"/","nodes":[]}`, "error: it is a dump"},
+		{"o.json", `{"format":"witan-dump/1","root":"/","nodes":[],"index":1}`, "error: it is a dump"},
 	} {
 		got := mergeFiles("base.yaml", base, tt.name, tt.overlay)
 		if isError := strings.HasPrefix(tt.want, "error"); got != tt.want && (!isError || !strings.HasPrefix(got, tt.want)) {

@@ -41,18 +41,19 @@ func checkFiles(t *testing.T, base Options, cases []fileCase) {
 
 func TestEncodings(t *testing.T) {
 	checkFiles(t, Options{}, []fileCase{
-		{input: "a.properties|a=\xb6\xa9", want: "/a=¶©", warning: "ISO 8859-1"},
-		{input: "a.properties|\xe9=1", want: "/é=1", warning: `1 key, such as "é"`},
-		{input: "a.properties|# \xe9\na=é", want: "/a=é", warning: "read as UTF-8"},
+		{input: "a.properties|a=\xb6\xa9", err: "line 1: a name or a value is not UTF-8"},
+		{input: "a.properties|\xe9=1", err: "--encoding"},
+		{input: "a.properties|# \xe9\na=é", want: "/a=é"},
 		{input: "a.properties|# \xe9\na=é", encoding: "utf8", want: "/a=é"},
 		{input: "a.properties|# \xe9\na=\\u00e9", want: "/a=é"},
 		{input: "a.properties|a=\xb6\xa9", encoding: "GB2312", want: "/a=订"},
-		{input: "a.properties|a=\x95\\\nb=1", encoding: "cp932", want: "/a=表 /b=1"},
-		{input: "a.properties|a=1\nb=\xe9", encoding: "utf-8", err: "line 2: not text in UTF-8"},
+		{input: "a.properties|a=\x95\\\nb=1", encoding: "shift_jis", want: "/a=表 /b=1"},
+		{input: "a.properties|a=1\nb=\xe9", encoding: "utf-8", err: "line 2: a name or a value is not UTF-8"},
 		{input: "a.properties|a=1\nb=\xe9\n", encoding: "gbk", err: "line 2: not text in GBK"},
 		{input: "a.properties|\ufeffa=é", encoding: "gbk", want: "/a=é"},
-		{input: "a.properties|a=é", encoding: "latin1", want: "/a=Ã©", warning: "looks like UTF-8"},
-		{input: ".env|A=\xe9", want: "/A=\xe9", warning: "--encoding"},
+		{input: "a.properties|a=é", encoding: "latin1", want: "/a=Ã©"},
+		{input: ".env|A=1 # \xe9\nB=\"\xe9\"", err: "line 2: a name or a value is not UTF-8"},
+		{input: ".env|# \xe9\nA=1 # \xe9", want: "/A=1"},
 		{input: ".env|\xe9=1", err: "--encoding"},
 		{input: ".env|A\x00=\x001\x00", encoding: "utf-16le", want: "/A=1"},
 		{input: ".env|\xff\xfeA\x00=\x001\x00", encoding: "utf-16", want: "/A=1"},
@@ -126,12 +127,12 @@ func TestMessagesShowNoValue(t *testing.T) {
 		{input: "a.yml|a: *secret", err: "begins with *"},
 		{input: "a.yml|a: !secret", err: "begins with !"},
 		{input: "a.yml|a: !secret phrase", err: "begins with !"},
-		{input: ".env|A=1\nX_4711", want: "/A=1", warning: `line 2 has no "="`},
+		{input: ".env|A=1\nX_4711", err: `line 2: there is no "="`},
 		{input: ".env|A=1\nsecret==", want: "/A=1 /secret==", warning: "line 2 has no value"},
 		{input: "a.json|[secret]", err: "not JSON"},
 		{input: "a.jsonc|[\nsecret]", err: "line 2: not JSON"},
 		{input: `a.jsonc|["secret\q"]`, err: "column 2"},
-		{input: ".env|A=1\nsecret", want: "/A=1", warning: `no "="`},
+		{input: ".env|A=1\nsecret", err: `no "="`},
 	}
 	for _, text := range []string{"secret", "tsecret", `"secret\u"`, `"secret\x"`, `"\U47110000"`, "04711", "4711_", "4711.", "4711e", "4711-1", "4711e999", "47110000000000000000"} {
 		cases = append(cases, fileCase{input: "a.toml|a = " + text, err: "line 1: not TOML"})
@@ -170,8 +171,8 @@ func TestExpandSuggestsSyntaxOnlyForUnknownFormats(t *testing.T) {
 
 func TestAdviceForEnvFiles(t *testing.T) {
 	checkFiles(t, Options{Expand: true}, []fileCase{
-		{input: ".env|A=\xe9", want: "/A=\xe9", warning: "windows-1252"},
-		{input: ".env|#\xd6\xd0\nA=\xc4\xa3\xca\xbd", want: "/A=ģʽ", warning: "read as UTF-8"},
+		{input: ".env|A=\xe9", err: "windows-1252"},
+		{input: ".env|#\xd6\xd0\nA=\xc4\xa3\xca\xbd", want: "/A=ģʽ"},
 		{input: ".env|#\xd6\xd0\nA=é", encoding: "utf-8", want: "/A=é"},
 		{input: ".env|#\xd6\xd0\nA=1", want: "/A=1"},
 		{input: ".env|U=$secret:$PORT", err: "NAME=value on an earlier line"},
