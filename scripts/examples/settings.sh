@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# Settings: a whole file goes to production, and five programs follow single keys through a mistake and an outage.
+# Settings: a pipeline deploys a reviewed plan, and five programs follow it through a mistake and an outage.
 # docs/guides/settings.md is its guide.
 source "$(dirname "$0")/lib.sh"
 need curl curl jq jq python3 python3 node nodejs
 
 # block LANGUAGE prints the guide's code in that language.
 block() { sed -n '/^```'"$1"'$/,/^```$/{/^```/!p}' "$_here/../../docs/guides/settings.md"; }
-block yaml >shop.yaml
+block yaml | sed '/^debug/q' >base.yaml
+block yaml | sed '1,/^debug/d' >production.yaml
 block python >follow.py
 block js >follow.mjs
 
@@ -17,7 +18,7 @@ ln -s "$_here/../../openapi/node" node_modules/witan-kv
 
 program follow <<'END'
 while :; do
-  new=$(curl -fsS -m 35 "$url/v2/settings/shop?wait=true&timeout=30&view=$view") &&
+  new=$(curl -fsS -m 35 "$url/v2/settings/production/shop?wait=true&timeout=30&view=$view") &&
     next=$(printf %s "$new" | jq -er .view) || { sleep 1; continue; }
   [ "$next" = "$view" ] || printf %s "$new" | jq -c 'select(.exists).values'
   view=$next
@@ -26,7 +27,7 @@ END
 
 program follow-file <<'END'
 while :; do
-  new=$(curl -fsS -m 35 "$url/v2/settings/production/shop?wait=true&timeout=30&view=$view") &&
+  new=$(curl -fsS -m 35 "$url/v2/settings/production/web?wait=true&timeout=30&view=$view") &&
     next=$(printf %s "$new" | jq -er .view) || { sleep 1; continue; }
   [ "$next" = "$view" ] || { printf %s "$new" | jq -ej '.values["app.json"]' >next.json && mv next.json current.json; }
   view=$next
@@ -55,10 +56,44 @@ has_file() {
   say "ok: the program has $1: $(<current.json)"
 }
 
-step "Deploy a whole file to staging and production, where a program follows it"
+review='witanctl load base.yaml /production/shop --overlay production.yaml --prune --dry-run >plan.txt'
+deploy='witanctl load base.yaml /production/shop --overlay production.yaml --prune --plan "$id"'
+drift='witanctl load base.yaml /production/shop --overlay production.yaml --prune --dry-run --exit-code'
+
+# review prints the plan as in a pull request, and sets id.
+review() {
+  run "$review"
+  run 'cat plan.txt'
+  id=$(sed -n 's/^plan: //p' plan.txt)
+}
+
+step "Review a plan, and deploy it"
 start_witan 1
-staging="$url/v2/keys/staging/shop/app.json?raw=true"
-production="$url/v2/keys/production/shop/app.json?raw=true"
+review
+expect_not db1
+run "$deploy"
+run 'curl -fsS $url/v2/settings/production/shop'
+expect '"exists":true,"values":\{"db/host":"db1","db/port":"5432"\}'
+run "$drift"
+
+step "Somebody sets a kill switch. That is drift, and the old plan does not delete it"
+run 'witanctl set /production/shop/checkout off'
+run "$drift"' || echo "status $?"'
+expect 'status 10'
+run_fails "$deploy"
+expect 'not the one that was approved'
+run 'witanctl rm /production/shop/checkout'
+
+step "Deploy a folder of files"
+mkdir config
+echo 'worker_processes 2;' >config/nginx.conf
+run 'witanctl load config/ /production/proxy --prune'
+run 'curl -fsS "$url/v2/keys/production/proxy/nginx.conf?raw=true"'
+expect 'worker_processes 2;'
+
+step "Deploy a whole file to staging and production, where a program follows it"
+staging="$url/v2/keys/staging/web/app.json?raw=true"
+production="$url/v2/keys/production/web/app.json?raw=true"
 echo '{"debug":false,"pool":9}' >app.json
 start file ./follow-file
 run 'curl -fsS -T app.json "$staging"'
@@ -83,40 +118,37 @@ run_fails "${promote/result/refused}"
 expect 412
 
 step "Undo the deployment"
-run 'curl -fsS -X POST "$url/v2/undo/production/shop?index=$(jq .node.modifiedIndex result.json)"'
+run 'curl -fsS -X POST "$url/v2/undo/production/web?index=$(jq .node.modifiedIndex result.json)"'
 has_file first.json
-run 'curl -fsS "$url/v2/history/production/shop/app.json"'
+run 'curl -fsS "$url/v2/history/production/web/app.json"'
 expect 'pool.":20'
 stop file
 
-step "Load a YAML file as one key for each setting, and read it with one request"
-run 'witanctl load --prune shop.yaml /shop'
-run 'curl -fsS $url/v2/settings/shop'
-expect '"exists":true,"values":\{"db/host":"db1","db/port":"5432"\}'
-
 step "Three loops, env and a template follow it"
-serve='witanctl env /shop --cache shop.cache --splay 3s -- ./server'
+serve='witanctl env /production/shop --cache shop.cache --splay 3s -- ./server'
 echo 'database = {{getv "/db/host"}}' >shop.tmpl
 start curl ./follow
 start python 'python3 follow.py'
 start node 'node follow.mjs'
 start env "$serve"
-start template 'witanctl template shop.tmpl shop.conf --prefix /shop'
+start template 'witanctl template shop.tmpl shop.conf --prefix /production/shop'
 loops_printed db1
 await_log env 'uses db1:5432'
-run 'sed -i s/db1/db2/ shop.yaml && witanctl load --prune shop.yaml /shop'
+run 'sed -i s/db1/db2/ production.yaml'
+review
+run "$deploy"
 loops_printed db1 db2
 await_log env 'uses db2:5432'
 retry 'grep db2 shop.conf'
 
 step "Somebody deletes the directory. The programs keep their settings, and undo brings it back"
-run 'witanctl rm --recursive /shop'
+run 'witanctl rm --recursive /production/shop'
 await_log env 'keeps its variables'
 stop env
-run 'witanctl changes /shop'
+run 'witanctl changes --since 1h /production/shop'
 index=$(awk '/- db.host/ { print $1; exit }' <<<"$out")
-run 'witanctl undo /shop $index'
-run 'curl -fsS $url/v2/settings/shop'
+run 'witanctl undo /production/shop $index'
+run 'curl -fsS $url/v2/settings/production/shop'
 expect '"db/host":"db2"'
 [ -z "${EXAMPLE_ENV-}" ] || exit 0
 
@@ -131,7 +163,7 @@ for loop in python node; do await_log $loop UnavailableError; done
 
 step "The member is back, and all follow it again"
 start_member 1
-retry 'witanctl set /shop/db/host db3'
+retry 'witanctl set /production/shop/db/host db3'
 loops_printed db1 db2 db3
 await_log cached 'uses db3:5432'
 for loop in curl python node; do
