@@ -35,6 +35,7 @@ func (e BatchOpEncoding) Valid() bool {
 // Defines values for BatchOpOp.
 const (
 	BatchOpOpCheck            BatchOpOp = "check"
+	BatchOpOpCheckDir         BatchOpOp = "checkDir"
 	BatchOpOpCompareAndDelete BatchOpOp = "compareAndDelete"
 	BatchOpOpCompareAndSwap   BatchOpOp = "compareAndSwap"
 	BatchOpOpCreate           BatchOpOp = "create"
@@ -48,6 +49,8 @@ const (
 func (e BatchOpOp) Valid() bool {
 	switch e {
 	case BatchOpOpCheck:
+		return true
+	case BatchOpOpCheckDir:
 		return true
 	case BatchOpOpCompareAndDelete:
 		return true
@@ -656,12 +659,15 @@ type BatchOp struct {
 	// Encoding The encoding of `value` and `prevValue`.
 	Encoding *BatchOpEncoding `json:"encoding,omitempty"`
 	Key      string           `json:"key"`
-	Op       BatchOpOp        `json:"op"`
+
+	// Keys Applies to `checkDir`. The number of keys below the directory, at any depth. Hidden keys count. Directories, and the keys of locks and elections, do not.
+	Keys *int64    `json:"keys,omitempty"`
+	Op   BatchOpOp `json:"op"`
 
 	// PrevExist Applies to `check`.
 	PrevExist *bool `json:"prevExist,omitempty"`
 
-	// PrevIndex Applies to `compareAndSwap`, `compareAndDelete` and `check`.
+	// PrevIndex Applies to `compareAndSwap`, `compareAndDelete` and `check`. In a `checkDir`, no key below the directory may have a higher `modifiedIndex`.
 	PrevIndex *int64 `json:"prevIndex,omitempty"`
 
 	// PrevValue Applies to `compareAndSwap`, `compareAndDelete` and `check`. In a `check`, it can be empty.
@@ -684,6 +690,7 @@ type BatchOpOp string
 
 // BatchRequest defines model for BatchRequest.
 type BatchRequest struct {
+	// Ops Up to 1,000 operations, and a `checkDir` before them.
 	Ops []BatchOp `json:"ops"`
 }
 
@@ -691,7 +698,7 @@ type BatchRequest struct {
 type BatchResult struct {
 	Action BatchResultAction `json:"action"`
 
-	// Events One event for each operation, except for `check` operations.
+	// Events One event for each operation, except for `check` and `checkDir`.
 	Events []Event `json:"events"`
 
 	// Index The index after the batch.
@@ -2347,6 +2354,9 @@ type ClientInterface interface {
 	// operation fails, nothing is applied. The response is then that operation's error, and its `op` field gives the operation's position
 	// in the batch. Not in etcd.
 	//
+	// `checkDir` fails with error 101 if a key below a directory was added, changed or deleted since you read it. Send the number of keys that you
+	// read as `keys`, and their highest `modifiedIndex` as `prevIndex`. It must come before the other operations, and needs cluster version 6.
+	//
 	// `--max-batch-bytes` limits the size of the request body. If the v2 keys are split across several Raft groups, all keys in a batch
 	// must belong to the same group. Keys below the same top-level directory always do.
 	//
@@ -2360,6 +2370,9 @@ type ClientInterface interface {
 	// The operations are applied in order, with no other write between them, and each one sees the results of the earlier ones. If an
 	// operation fails, nothing is applied. The response is then that operation's error, and its `op` field gives the operation's position
 	// in the batch. Not in etcd.
+	//
+	// `checkDir` fails with error 101 if a key below a directory was added, changed or deleted since you read it. Send the number of keys that you
+	// read as `keys`, and their highest `modifiedIndex` as `prevIndex`. It must come before the other operations, and needs cluster version 6.
 	//
 	// `--max-batch-bytes` limits the size of the request body. If the v2 keys are split across several Raft groups, all keys in a batch
 	// must belong to the same group. Keys below the same top-level directory always do.
@@ -3221,6 +3234,9 @@ func (c *Client) HeadBackup(ctx context.Context, reqEditors ...RequestEditorFn) 
 // operation fails, nothing is applied. The response is then that operation's error, and its `op` field gives the operation's position
 // in the batch. Not in etcd.
 //
+// `checkDir` fails with error 101 if a key below a directory was added, changed or deleted since you read it. Send the number of keys that you
+// read as `keys`, and their highest `modifiedIndex` as `prevIndex`. It must come before the other operations, and needs cluster version 6.
+//
 // `--max-batch-bytes` limits the size of the request body. If the v2 keys are split across several Raft groups, all keys in a batch
 // must belong to the same group. Keys below the same top-level directory always do.
 //
@@ -3244,6 +3260,9 @@ func (c *Client) BatchWithBody(ctx context.Context, params *BatchParams, content
 // The operations are applied in order, with no other write between them, and each one sees the results of the earlier ones. If an
 // operation fails, nothing is applied. The response is then that operation's error, and its `op` field gives the operation's position
 // in the batch. Not in etcd.
+//
+// `checkDir` fails with error 101 if a key below a directory was added, changed or deleted since you read it. Send the number of keys that you
+// read as `keys`, and their highest `modifiedIndex` as `prevIndex`. It must come before the other operations, and needs cluster version 6.
 //
 // `--max-batch-bytes` limits the size of the request body. If the v2 keys are split across several Raft groups, all keys in a batch
 // must belong to the same group. Keys below the same top-level directory always do.
@@ -9132,6 +9151,9 @@ type ClientWithResponsesInterface interface {
 	// operation fails, nothing is applied. The response is then that operation's error, and its `op` field gives the operation's position
 	// in the batch. Not in etcd.
 	//
+	// `checkDir` fails with error 101 if a key below a directory was added, changed or deleted since you read it. Send the number of keys that you
+	// read as `keys`, and their highest `modifiedIndex` as `prevIndex`. It must come before the other operations, and needs cluster version 6.
+	//
 	// `--max-batch-bytes` limits the size of the request body. If the v2 keys are split across several Raft groups, all keys in a batch
 	// must belong to the same group. Keys below the same top-level directory always do.
 	//
@@ -9145,6 +9167,9 @@ type ClientWithResponsesInterface interface {
 	// The operations are applied in order, with no other write between them, and each one sees the results of the earlier ones. If an
 	// operation fails, nothing is applied. The response is then that operation's error, and its `op` field gives the operation's position
 	// in the batch. Not in etcd.
+	//
+	// `checkDir` fails with error 101 if a key below a directory was added, changed or deleted since you read it. Send the number of keys that you
+	// read as `keys`, and their highest `modifiedIndex` as `prevIndex`. It must come before the other operations, and needs cluster version 6.
 	//
 	// `--max-batch-bytes` limits the size of the request body. If the v2 keys are split across several Raft groups, all keys in a batch
 	// must belong to the same group. Keys below the same top-level directory always do.
@@ -15450,6 +15475,9 @@ func (c *ClientWithResponses) HeadBackupWithResponse(ctx context.Context, reqEdi
 // operation fails, nothing is applied. The response is then that operation's error, and its `op` field gives the operation's position
 // in the batch. Not in etcd.
 //
+// `checkDir` fails with error 101 if a key below a directory was added, changed or deleted since you read it. Send the number of keys that you
+// read as `keys`, and their highest `modifiedIndex` as `prevIndex`. It must come before the other operations, and needs cluster version 6.
+//
 // `--max-batch-bytes` limits the size of the request body. If the v2 keys are split across several Raft groups, all keys in a batch
 // must belong to the same group. Keys below the same top-level directory always do.
 //
@@ -15469,6 +15497,9 @@ func (c *ClientWithResponses) BatchWithBodyWithResponse(ctx context.Context, par
 // The operations are applied in order, with no other write between them, and each one sees the results of the earlier ones. If an
 // operation fails, nothing is applied. The response is then that operation's error, and its `op` field gives the operation's position
 // in the batch. Not in etcd.
+//
+// `checkDir` fails with error 101 if a key below a directory was added, changed or deleted since you read it. Send the number of keys that you
+// read as `keys`, and their highest `modifiedIndex` as `prevIndex`. It must come before the other operations, and needs cluster version 6.
 //
 // `--max-batch-bytes` limits the size of the request body. If the v2 keys are split across several Raft groups, all keys in a batch
 // must belong to the same group. Keys below the same top-level directory always do.

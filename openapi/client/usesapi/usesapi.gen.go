@@ -34,6 +34,7 @@ func (e BatchOpEncoding) Valid() bool {
 // Defines values for BatchOpOp.
 const (
 	BatchOpOpCheck            BatchOpOp = "check"
+	BatchOpOpCheckDir         BatchOpOp = "checkDir"
 	BatchOpOpCompareAndDelete BatchOpOp = "compareAndDelete"
 	BatchOpOpCompareAndSwap   BatchOpOp = "compareAndSwap"
 	BatchOpOpCreate           BatchOpOp = "create"
@@ -47,6 +48,8 @@ const (
 func (e BatchOpOp) Valid() bool {
 	switch e {
 	case BatchOpOpCheck:
+		return true
+	case BatchOpOpCheckDir:
 		return true
 	case BatchOpOpCompareAndDelete:
 		return true
@@ -243,12 +246,15 @@ type BatchOp struct {
 	// Encoding The encoding of `value` and `prevValue`.
 	Encoding *BatchOpEncoding `json:"encoding,omitempty"`
 	Key      string           `json:"key"`
-	Op       BatchOpOp        `json:"op"`
+
+	// Keys Applies to `checkDir`. The number of keys below the directory, at any depth. Hidden keys count. Directories, and the keys of locks and elections, do not.
+	Keys *int64    `json:"keys,omitempty"`
+	Op   BatchOpOp `json:"op"`
 
 	// PrevExist Applies to `check`.
 	PrevExist *bool `json:"prevExist,omitempty"`
 
-	// PrevIndex Applies to `compareAndSwap`, `compareAndDelete` and `check`.
+	// PrevIndex Applies to `compareAndSwap`, `compareAndDelete` and `check`. In a `checkDir`, no key below the directory may have a higher `modifiedIndex`.
 	PrevIndex *int64 `json:"prevIndex,omitempty"`
 
 	// PrevValue Applies to `compareAndSwap`, `compareAndDelete` and `check`. In a `check`, it can be empty.
