@@ -25,7 +25,7 @@ func TestReadme(t *testing.T) {
 	if len(all) < 5 {
 		t.Fatalf("found only %d examples", len(all))
 	}
-	all = append(all, example{command: "url=$W; witanctl set /shop/db/host db1", want: "db1"})
+	all = append(all, example{command: "url=$W; witanctl set /production/shop/db/host db1", want: "db1"})
 	all = append(all, examples(t, "../../docs/guides/settings.md")...)
 	p := startProcess(t, t.TempDir(), "--event-history", strconv.Itoa(agedtest.EventHistory))
 	agedtest.Start(t, agedtest.Options{URLs: []string{p.url}})

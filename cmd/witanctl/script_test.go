@@ -40,6 +40,8 @@ func TestRestore(t *testing.T) { runScripts(t, "restore", "--snapshot-format", "
 
 func TestUsers(t *testing.T) { runScripts(t, "users", "--bcrypt-cost", "4") }
 
+func TestDeployerRoles(t *testing.T) { runScripts(t, "deployer", "--bcrypt-cost", "4") }
+
 func TestUnprotectedV2(t *testing.T) {
 	runScripts(t, "unprotectedv2", "--bcrypt-cost", "4", "--unprotected-api", "v2")
 }

@@ -20,6 +20,9 @@ type Layer struct {
 	settings []layerSetting // each directory before its contents
 }
 
+// IsEmpty reports whether the file has no document, not even an empty map.
+func (l *Layer) IsEmpty() bool { return len(l.settings) == 0 }
+
 // layerSetting is an entry of a file, whose contents have been read.
 type layerSetting struct {
 	flatten.Entry

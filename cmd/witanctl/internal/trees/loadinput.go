@@ -40,9 +40,6 @@ func (l *loader) readLayers(ctx context.Context) (*treefile.File, error) {
 	names := slices.Concat([]string{l.Name}, l.overlays)
 	var layers []*treefile.Layer
 	for i, name := range names {
-		if name == "-" && slices.Contains(names[:i], name) { // it would be an empty overlay
-			return nil, cli.Usagef("only one file can be standard input")
-		}
 		o, isOverlay := l.Options, i > 0
 		if isOverlay {
 			o.Name, o.Syntax, o.Document = name, "", 0
@@ -50,6 +47,9 @@ func (l *loader) readLayers(ctx context.Context) (*treefile.File, error) {
 		layer, err := readFile(ctx, l.app, "load", name, func(in io.Reader) (*treefile.Layer, error) { return treefile.ParseLayer(in, o, isOverlay) })
 		if err != nil {
 			return nil, err
+		}
+		if layer.IsEmpty() && !isRegularFile(name) { // a shell does not notice when the command in <(…) fails
+			return nil, fmt.Errorf("cannot load %s: the pipe is empty, as when its command has failed; for an overlay without settings, send {}", name)
 		}
 		for _, warning := range layer.Warnings {
 			l.app.Warnf("Warning: %s: %s.", name, warning)
@@ -61,4 +61,9 @@ func (l *loader) readLayers(ctx context.Context) (*treefile.File, error) {
 		return nil, fmt.Errorf("cannot load %w", err)
 	}
 	return file, nil
+}
+
+func isRegularFile(name string) bool {
+	info, err := os.Stat(name)
+	return name != "-" && err == nil && info.Mode().IsRegular()
 }
