@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"runtime/debug"
 	"slices"
@@ -14,10 +13,10 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/plan"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
@@ -42,18 +41,7 @@ func readFile[T any](ctx context.Context, app *cli.App, verb, name string, parse
 	})
 }
 
-// loader is the command load.
-type loader struct {
-	review
-	treefile.Options
-}
-
-func loadCommand(app *cli.App) *cobra.Command {
-	l := &loader{review: review{app: app}}
-	cmd := &cobra.Command{
-		Use:   "load FILE [DIR]",
-		Short: "Merge a dump, an export of etcd or Consul, or a file of settings into a tree",
-		Long: `Merge a file into the directory DIR. Use "-" to read standard input.
+const loadHelp = `Merge a file into the directory DIR. Use "-" to read standard input.
 load accepts these kinds of file:
 
   A dump, or the response to GET /v2/keys/...?recursive=true
@@ -64,11 +52,19 @@ load accepts these kinds of file:
       DIR is required. Maps become directories, and lists become directories
       with the keys 0, 1, 2 and so on. ls, tree and dump sort those by number,
       but the API sorts 10 before 2; use --list-digits if that matters to your
-      clients. A name with dots is one key.
+      clients. A list replaces the stored list, even without --prune. A name
+      with dots is one key.
+  A folder
+      DIR is required. Each file becomes one key, byte for byte, and subfolders
+      become directories. .git is skipped. Links must stay within the folder.
+
+--overlay merges another file of settings over FILE, as JSON Merge Patch does: maps
+are merged, lists and values are replaced, and null removes a setting, whose key
+--prune then deletes. The files may have different formats, but must spell each
+setting alike. --syntax and --document apply only to FILE.
 
 Files are read as UTF-8, or as UTF-16 if they have a byte order mark. For any
-other encoding, use --encoding. Without it, a .properties file whose settings are
-not UTF-8 is read as ISO 8859-1, with a warning.
+other encoding, use --encoding.
 
 $NAME, ${NAME} and $$ are stored as text. In a .env file they cause a warning, and
 --expand resolves them from earlier lines of the file, never from the environment.
@@ -81,10 +77,13 @@ exceeds the server's limits or your permissions. In .properties and .env files,
 duplicates are allowed and the last one wins. If a file contains several
 documents, choose one with --document. TTLs start again when they are loaded.
 
-load shows the changes first, and asks for confirmation on a terminal. If another
-client modifies a key after that, load skips it, makes the other changes, and
-fails. With --if-unchanged, it stops at that key instead. After a failure or an
-interruption, run the same command again to make the remaining changes.
+load shows the changes first, and asks for confirmation on a terminal. Changes
+that fit into one batch are made as a whole or not at all. If another client has
+changed DIR meanwhile, load plans again, but it never replaces a confirmed plan.
+
+--dry-run ends with the line "plan: ID". With --plan ID, load fails and writes
+nothing if its changes differ from those, unless there is nothing left to change.
+Outside a terminal, load shows values only with --values or -o json.
 
 load never creates, changes or deletes the keys with which clients hold or await
 a lock or an election, not even with --prune.
@@ -93,14 +92,37 @@ If the jobs of a queue or the messages of a topic need new IDs to work in this
 cluster, load writes nothing unless you add --renumber.
 
 A large file takes several batches, so it is not loaded atomically. load then
-prints the undo command that reverts all of them.
+prints the undo command that reverts all of them. If another client modifies a key
+meanwhile, load skips it, makes the other changes, and fails. With --if-unchanged,
+it stops at that key instead. Run the command again for the remaining changes.
 
 You can load a dump of either API into the other. v2 rejects a key that is not a
 clean path, or that also has keys below it. v3 skips empty directories with a
 warning, and gives keys with the same TTL one new lease. A lease from a dump keeps
-its ID, and is granted again for its remaining time if it no longer exists.`,
+its ID, and is granted again for its remaining time if it no longer exists.`
+
+// loader is the command load.
+type loader struct {
+	review
+	treefile.Options
+
+	flags            *pflag.FlagSet
+	overlays         []string
+	values, exitCode bool
+	approved         string // the ID of the only plan that may be carried out, or ""
+}
+
+func loadCommand(app *cli.App) *cobra.Command {
+	l := &loader{review: review{app: app}}
+	cmd := &cobra.Command{
+		Use:   "load FILE [DIR]",
+		Short: "Merge a dump, an export of etcd or Consul, settings or a folder into a tree",
+		Long:  loadHelp,
 		Example: `  witanctl load --dry-run app.yaml
   witanctl load --prune settings.json /app/settings
+  witanctl load base.yaml /app --overlay production.yaml --prune --dry-run
+  witanctl load base.yaml /app --overlay production.yaml --prune --plan ID
+  witanctl load --prune config/ /app/files
   witanctl load --expand .env /app/settings
   witanctl load --encoding gbk sms.properties /app/sms
   consul kv export app/ | witanctl load -
@@ -110,6 +132,11 @@ its ID, and is granted again for its remaining time if it no longer exists.`,
 		RunE: withSpace(app, l.load),
 	}
 	l.bind(cmd)
+	l.flags = cmd.Flags()
+	cmd.Flags().StringArrayVar(&l.overlays, "overlay", nil, "merge this `file` over FILE; may be repeated, and the last one wins")
+	cmd.Flags().StringVar(&l.approved, "plan", "", "write only if the plan has this `ID`, which --dry-run prints")
+	cmd.Flags().BoolVar(&l.exitCode, "exit-code", false, "with --dry-run, exit with 10 if there are changes")
+	cmd.Flags().BoolVar(&l.values, "values", false, "show values even if the output is not a terminal")
 	cmd.Flags().BoolVar(&l.prune, "prune", false, "also remove what is below DIR and not in the file")
 	cmd.Flags().BoolVar(&l.ifUnchanged, "if-unchanged", false, "fail rather than lose a value written since the dump was made")
 	cmd.Flags().BoolVar(&l.renumber, "renumber", false, "change the ids and positions below /queues and /topics, if they would not work in this cluster")
@@ -138,8 +165,14 @@ func (l *loader) load(ctx context.Context, s kvclient.Client, args []string) err
 	if l.ListDigits < 0 || l.ListDigits > maxListDigits {
 		return cli.Usagef("--list-digits must be 0 to %d", maxListDigits)
 	}
+	if l.exitCode && !l.dryRun {
+		return cli.Usagef("--exit-code needs --dry-run")
+	}
+	if l.flags.Changed("plan") && l.approved == "" { // an unset shell variable must not approve every plan
+		return cli.Usagef("--plan needs the ID that --dry-run has printed")
+	}
 	l.Name, l.Layout = args[0], s.Layout()
-	file, err := readFile(ctx, l.app, "load", l.Name, func(in io.Reader) (*treefile.File, error) { return treefile.Parse(in, l.Options) })
+	file, err := l.read(ctx)
 	if err != nil {
 		return err
 	}
@@ -161,23 +194,12 @@ func (l *loader) load(ctx context.Context, s kvclient.Client, args []string) err
 		l.app.Warnf("Reading %s as %s.", l.Name, file.Format)
 	}
 	warn(l.app, file)
-	return l.run(ctx, s, wanted)
+	return l.deploy(ctx, s, wanted)
 }
 
 func warn(app *cli.App, file *treefile.File) {
 	for _, warning := range file.Warnings {
 		app.Warnf("Warning: %s.", warning)
-	}
-}
-
-// warnOfLeftovers names the old keys that a merge leaves in a list, or beside another spelling of the same setting.
-func warnOfLeftovers(app *cli.App, p *plan.Plan) {
-	for _, warning := range p.Spellings {
-		app.Warnf("Warning: %s.", warning)
-	}
-	for _, list := range slices.Sorted(maps.Keys(p.Leftovers)) {
-		app.Warnf("Warning: the list %q keeps keys that the file lacks, such as %q; to replace the list, remove it first, or use --prune if the file has all keys of the directory. "+
-			"Otherwise it is merged by position, and its items can inherit each other's fields.", list, p.Leftovers[list])
 	}
 }
 
@@ -206,7 +228,7 @@ func importCommand(app *cli.App) *cobra.Command {
 			if !app.JSON() {
 				fmt.Fprintf(app.Stdout, "starting to import snapshot %s with %d clients\n", app.Name(file), clients)
 			}
-			if err := apply(ctx, app, s, changes.InOrder(), anyChange); err != nil {
+			if err := apply(ctx, app, s, changes.InOrder(), kvclient.ApplyOptions{MaySkip: anyChange}); err != nil {
 				return err
 			}
 			return app.Result(map[string]int{"nodes": snapshot.Tree.Len()}, "finished importing %d keys", snapshot.Tree.Len())
