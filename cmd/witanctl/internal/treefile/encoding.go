@@ -47,6 +47,11 @@ func (l *loader) toUTF8(in io.Reader) (io.Reader, error) {
 	if err != nil {
 		return nil, err
 	}
+	// One encoding is named for all layers, so it may be meant for another file.
+	isUTF8 := utf8.Valid(data) && utf8.RuneCount(data) < len(data)
+	if l.isLayer && isUTF8 && !bytes.HasPrefix(data, []byte("\ufeff")) {
+		return nil, errors.New("the file is UTF-8, but --encoding applies to the base and all overlays; save them all as UTF-8")
+	}
 	text, _, err := transform.Bytes(unicode.BOMOverride(l.encoding.NewDecoder()), data)
 	if errors.Is(err, unicode.ErrMissingBOM) {
 		return nil, errors.New("the file has no byte order mark; use --encoding utf-16le, which is usual on Windows, or --encoding utf-16be")

@@ -64,7 +64,7 @@ are merged, lists and values are replaced, and null removes a setting, whose key
 setting alike. --syntax and --document apply only to FILE.
 
 Files are read as UTF-8, or as UTF-16 if they have a byte order mark. For any
-other encoding, use --encoding.
+other encoding, use --encoding, which applies to FILE and all overlays.
 
 $NAME, ${NAME} and $$ are stored as text. In a .env file they cause a warning, and
 --expand resolves them from earlier lines of the file, never from the environment.
