@@ -694,6 +694,10 @@ paths:
           in: query
           description: Return only instances that have all of these tags. The comparison is case-insensitive.
           schema: { type: array, maxItems: 32, items: { type: string } }
+        - name: down
+          in: query
+          description: Also return the instances that are down, under `down`, and the drained hosts, under `drains`. Prometheus's format ignores this.
+          schema: { type: boolean }
         - name: format
           in: query
           description: "`prometheus` selects the format of Prometheus's HTTP service discovery."
@@ -808,11 +812,12 @@ paths:
       description: |
         To stay registered, repeat the request before `ttl` expires. If the instance has already expired, the same request registers it
         again. A renewal updates only the fields in the request body. It never changes the weight, so a drained instance (weight 0) stays
-        drained until it expires.
+        drained. It also returns drained after it has expired or was down, unless it has deregistered. Any instance on a drained host gets
+        weight 0.
       parameters:
         - name: ttl
           in: query
-          description: How long the instance stays registered without a renewal, as a duration or in seconds. The default is 15 seconds.
+          description: How long the instance stays registered without a renewal, as a duration or in seconds. The default is 15 seconds, but a permanent instance stays permanent.
           schema: { type: string }
           example: '60'
       requestBody:
@@ -847,7 +852,8 @@ paths:
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/services/example-web/b -XPATCH -d '{"weight":0}'
         {"id":"b","address":"10.0.0.6:8080","host":"10.0.0.6","port":8080,"weight":0,…}
-      description: The instance keeps its TTL.
+      description: >-
+        The instance keeps its TTL. An instance that is down gets a new weight when it returns, and one on a drained host when that drain ends.
       requestBody:
         required: true
         description: Send a JSON merge patch, in which `null` resets a field or removes an entry from `meta`. The media type is ignored.
@@ -876,7 +882,34 @@ paths:
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/services/example-web/b -XDELETE
         {"id":"b",…}
+      description: This also removes an instance that is down. Nothing remembers its weight.
       responses: *instanceWriteResponses
+
+  /v2/services/{name}/{id}/down:
+    parameters:
+      - *serviceName
+      - { name: id, in: path, required: true, description: The ID of the instance., schema: { type: string }, example: a }
+    put:
+      tags: [services]
+      operationId: markInstanceDown
+      summary: Mark an instance as down
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/services/example-web/c/down -XPUT -d '{"address":"10.0.0.7:8080","reason":"HTTP status 503"}'
+        {"id":"c","address":"10.0.0.7:8080",…,"down":{"reason":"HTTP status 503","since":"…"}}
+      description: |
+        The instance leaves all lists, and is shown only with `down=true`. Its record ends when it registers again, when you delete it, or
+        after a day. To keep the record for longer, repeat the request hourly, which does not change `since`. A service keeps its newest
+        100 records.
+      requestBody:
+        required: true
+        description: Send the reason, and any fields of a registration. The instance need not have been registered. The media type is ignored.
+        content:
+          application/json: { schema: { $ref: '#/components/schemas/DownReport' } }
+      responses:
+        '200': *instanceResponse
+        '409': { $ref: '#/components/responses/InstanceInV3' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
 
   /v2/locks/{name}:
     parameters:
@@ -4980,6 +5013,7 @@ components:
         index: { type: integer, format: int64, description: The index at which the keys were read. }
         view: { type: string, description: 'An opaque value that identifies your permissions and the moment at which the keys were read. It can change while the list stays the same.' }
         apis: { $ref: '#/components/schemas/ServiceAPIs' }
+        drains: { $ref: '#/components/schemas/Drains' }
         partial: { type: boolean, description: 'If true, `services` contains only the services that may have changed, and `skipped` is empty. A service that was removed is listed without instances.' }
         services:
           type: array
@@ -4995,6 +5029,7 @@ components:
         instances:
           type: array
           items: { $ref: '#/components/schemas/Instance' }
+        down: { $ref: '#/components/schemas/DownInstances' }
     ServiceInstances:
       type: object
       required: [index, view, name, instances, skipped]
@@ -5009,6 +5044,8 @@ components:
         skipped:
           type: array
           items: { $ref: '#/components/schemas/SkippedKey' }
+        down: { $ref: '#/components/schemas/DownInstances' }
+        drains: { $ref: '#/components/schemas/Drains' }
     ServiceAPIs:
       type: array
       description: The APIs whose instances are all included, as far as you have permission to read them. Present only if the cluster is unified.
@@ -5027,7 +5064,43 @@ components:
         meta: { type: object, additionalProperties: { type: string } }
         ttl: { type: integer, format: int64, description: The remaining TTL in seconds. Omitted if the key does not expire. }
         key: { type: string, description: The key that stores the instance. Omitted in listings. }
-        warning: { type: string, description: 'If the instance will not appear in listings, the response to a PUT or PATCH gives the reason here. Otherwise, this field is omitted.' }
+        warning: { type: string, description: 'If the instance will not appear in listings, or its new weight waits for the end of a drain, the response to a PUT or PATCH says so here.' }
+        down: { $ref: '#/components/schemas/Outage' }
+    Outage:
+      type: object
+      description: Why an instance is down, and since when.
+      required: [reason, since]
+      properties:
+        reason: { type: string, description: 'As the instance has reported it, or `stopped renewing` if it has expired.' }
+        output: { type: string, description: 'The output of its check, if that was reported.' }
+        since: { type: string, format: date-time }
+    DownInstances:
+      type: array
+      description: With `down=true`, the instances that are down, as they were last registered. Omitted if there are none.
+      items: { $ref: '#/components/schemas/Instance' }
+    DownReport:
+      type: object
+      required: [reason]
+      properties:
+        reason: { type: string, maxLength: 256, description: One line. Everybody who may read the service can read it. }
+        output: { type: string, maxLength: 1024, description: 'The output of a check, which the same users can read.' }
+        address: { type: string, description: The address of the instance. The default is the registered one or the ID. }
+        weight: { type: integer, minimum: 0, maximum: 255, description: It is used only if the instance is not known yet. }
+        tags: { type: array, items: { type: string } }
+        meta: { type: object, additionalProperties: { type: string } }
+      example: { address: '10.0.0.5:8080', reason: HTTP status 503 }
+    Drains:
+      type: array
+      description: With `down=true`, the drained hosts. The list is empty unless you may read `/services/*`.
+      items: { $ref: '#/components/schemas/Drain' }
+    Drain:
+      type: object
+      required: [host, reason, user, since]
+      properties:
+        host: { type: string }
+        reason: { type: string }
+        user: { type: string, description: Who has drained the host. It is empty without authentication. }
+        since: { type: string, format: date-time }
     InstanceFields:
       type: object
       properties:

@@ -338,6 +338,43 @@ type Contender struct {
 	ValueBase64 *[]byte `json:"valueBase64,omitempty"`
 }
 
+// DownInstances With `down=true`, the instances that are down, as they were last registered. Omitted if there are none.
+type DownInstances = []Instance
+
+// DownReport Example: {"address":"10.0.0.5:8080","reason":"HTTP status 503"}
+type DownReport struct {
+	_ [0]func()
+
+	// Address The address of the instance. The default is the registered one or the ID.
+	Address *string            `json:"address,omitempty"`
+	Meta    *map[string]string `json:"meta,omitempty"`
+
+	// Output The output of a check, which the same users can read.
+	Output *string `json:"output,omitempty"`
+
+	// Reason One line. Everybody who may read the service can read it.
+	Reason string    `json:"reason"`
+	Tags   *[]string `json:"tags,omitempty"`
+
+	// Weight It is used only if the instance is not known yet.
+	Weight *int `json:"weight,omitempty"`
+}
+
+// Drain defines model for Drain.
+type Drain struct {
+	_ [0]func()
+
+	Host   string    `json:"host"`
+	Reason string    `json:"reason"`
+	Since  time.Time `json:"since"`
+
+	// User Who has drained the host. It is empty without authentication.
+	User string `json:"user"`
+}
+
+// Drains With `down=true`, the drained hosts. The list is empty unless you may read `/services/*`.
+type Drains = []Drain
+
 // Election Example: {"candidates":3,"leader":{"check":{"key":"/elections/scheduler/5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s","op":"check","prevExist":true},"id":"5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s","key":"/elections/scheduler/5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s","token":12,"ttl":60,"value":"10.0.0.5:8080"},"name":"scheduler"}
 type Election struct {
 	_ [0]func()
@@ -398,6 +435,9 @@ type Instance struct {
 	// API The API in which the instance's key is stored. Present only if the cluster is unified.
 	API *InstanceAPI `json:"api,omitempty"`
 
+	// Down Why an instance is down, and since when.
+	Down *Outage `json:"down,omitempty"`
+
 	// Host The host part of the address, or empty if there is none.
 	Host string `json:"host"`
 
@@ -415,7 +455,7 @@ type Instance struct {
 	// TTL The remaining TTL in seconds. Omitted if the key does not expire.
 	TTL *int64 `json:"ttl,omitempty"`
 
-	// Warning If the instance will not appear in listings, the response to a PUT or PATCH gives the reason here. Otherwise, this field is omitted.
+	// Warning If the instance will not appear in listings, or its new weight waits for the end of a drain, the response to a PUT or PATCH says so here.
 	Warning *string `json:"warning,omitempty"`
 
 	// Weight The instance's share of the traffic. 0 means that it is being drained.
@@ -598,6 +638,18 @@ type Node struct {
 	Value *string `json:"value,omitempty"`
 }
 
+// Outage Why an instance is down, and since when.
+type Outage struct {
+	_ [0]func()
+
+	// Output The output of its check, if that was reported.
+	Output *string `json:"output,omitempty"`
+
+	// Reason As the instance has reported it, or `stopped renewing` if it has expired.
+	Reason string    `json:"reason"`
+	Since  time.Time `json:"since"`
+}
+
 // Queue Example: {"claimed":2,"delayed":1,"failed":0,"name":"mail","ready":40}
 type Queue struct {
 	_ [0]func()
@@ -631,8 +683,10 @@ type Receipt struct {
 type Service struct {
 	_ [0]func()
 
-	Instances []Instance `json:"instances"`
-	Name      string     `json:"name"`
+	// Down With `down=true`, the instances that are down, as they were last registered. Omitted if there are none.
+	Down      *DownInstances `json:"down,omitempty"`
+	Instances []Instance     `json:"instances"`
+	Name      string         `json:"name"`
 }
 
 // ServiceAPIs The APIs whose instances are all included, as far as you have permission to read them. Present only if the cluster is unified.
@@ -644,6 +698,12 @@ type ServiceInstances struct {
 
 	// Apis The APIs whose instances are all included, as far as you have permission to read them. Present only if the cluster is unified.
 	Apis *ServiceAPIs `json:"apis,omitempty"`
+
+	// Down With `down=true`, the instances that are down, as they were last registered. Omitted if there are none.
+	Down *DownInstances `json:"down,omitempty"`
+
+	// Drains With `down=true`, the drained hosts. The list is empty unless you may read `/services/*`.
+	Drains *Drains `json:"drains,omitempty"`
 
 	// Index The index at which the keys were read.
 	Index     int64        `json:"index"`
@@ -661,6 +721,9 @@ type ServiceList struct {
 
 	// Apis The APIs whose instances are all included, as far as you have permission to read them. Present only if the cluster is unified.
 	Apis *ServiceAPIs `json:"apis,omitempty"`
+
+	// Drains With `down=true`, the drained hosts. The list is empty unless you may read `/services/*`.
+	Drains *Drains `json:"drains,omitempty"`
 
 	// Index The index at which the keys were read.
 	Index int64 `json:"index"`
@@ -1439,6 +1502,9 @@ type ListServicesParams struct {
 	// Tag Return only instances that have all of these tags. The comparison is case-insensitive.
 	Tag *[]string `form:"tag,omitempty" json:"tag,omitempty"`
 
+	// Down Also return the instances that are down, under `down`, and the drained hosts, under `drains`. Prometheus's format ignores this.
+	Down *bool `form:"down,omitempty" json:"down,omitempty"`
+
 	// Format `prometheus` selects the format of Prometheus's HTTP service discovery.
 	Format *ListServicesParamsFormat `form:"format,omitempty" json:"format,omitempty"`
 
@@ -1484,6 +1550,9 @@ type HeadServicesParams struct {
 	// Tag Return only instances that have all of these tags. The comparison is case-insensitive.
 	Tag *[]string `form:"tag,omitempty" json:"tag,omitempty"`
 
+	// Down Also return the instances that are down, under `down`, and the drained hosts, under `drains`. Prometheus's format ignores this.
+	Down *bool `form:"down,omitempty" json:"down,omitempty"`
+
 	// Format `prometheus` selects the format of Prometheus's HTTP service discovery.
 	Format *HeadServicesParamsFormat `form:"format,omitempty" json:"format,omitempty"`
 
@@ -1521,6 +1590,9 @@ type GetServiceParams struct {
 
 	// Tag Return only instances that have all of these tags. The comparison is case-insensitive.
 	Tag *[]string `form:"tag,omitempty" json:"tag,omitempty"`
+
+	// Down Also return the instances that are down, under `down`, and the drained hosts, under `drains`. Prometheus's format ignores this.
+	Down *bool `form:"down,omitempty" json:"down,omitempty"`
 
 	// Format `prometheus` selects the format of Prometheus's HTTP service discovery.
 	Format *GetServiceParamsFormat `form:"format,omitempty" json:"format,omitempty"`
@@ -1566,6 +1638,9 @@ type HeadServiceParams struct {
 
 	// Tag Return only instances that have all of these tags. The comparison is case-insensitive.
 	Tag *[]string `form:"tag,omitempty" json:"tag,omitempty"`
+
+	// Down Also return the instances that are down, under `down`, and the drained hosts, under `drains`. Prometheus's format ignores this.
+	Down *bool `form:"down,omitempty" json:"down,omitempty"`
 
 	// Format `prometheus` selects the format of Prometheus's HTTP service discovery.
 	Format *HeadServiceParamsFormat `form:"format,omitempty" json:"format,omitempty"`
@@ -1637,8 +1712,16 @@ type RegisterInstanceTextBody = string
 type RegisterInstanceParams struct {
 	_ [0]func()
 
-	// TTL How long the instance stays registered without a renewal, as a duration or in seconds. The default is 15 seconds.
+	// TTL How long the instance stays registered without a renewal, as a duration or in seconds. The default is 15 seconds, but a permanent instance stays permanent.
 	TTL *string `form:"ttl,omitempty" json:"ttl,omitempty"`
+
+	// Traceparent The caller's W3C trace context.
+	Traceparent *string `json:"traceparent,omitempty"`
+}
+
+// MarkInstanceDownParams defines parameters for MarkInstanceDown.
+type MarkInstanceDownParams struct {
+	_ [0]func()
 
 	// Traceparent The caller's W3C trace context.
 	Traceparent *string `json:"traceparent,omitempty"`
@@ -1867,6 +1950,9 @@ type RegisterInstanceJSONRequestBody = InstanceFields
 
 // RegisterInstanceTextRequestBody defines body for RegisterInstance for text/plain ContentType.
 type RegisterInstanceTextRequestBody = RegisterInstanceTextBody
+
+// MarkInstanceDownJSONRequestBody defines body for MarkInstanceDown for application/json ContentType.
+type MarkInstanceDownJSONRequestBody = DownReport
 
 // PublishMessageTextRequestBody defines body for PublishMessage for text/plain ContentType.
 type PublishMessageTextRequestBody = PublishMessageTextBody
@@ -2939,6 +3025,8 @@ func (c *Client) HeadService(ctx context.Context, name string, params *HeadServi
 
 // DeregisterInstance Remove an instance
 //
+// This also removes an instance that is down. Nothing remembers its weight.
+//
 // Corresponds with DELETE /v2/services/{name}/{id} (the `DeregisterInstance` operationId).
 func (c *Client) DeregisterInstance(ctx context.Context, name string, id string, params *DeregisterInstanceParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewDeregisterInstanceRequest(c.Server, name, id, params)
@@ -2984,7 +3072,7 @@ func (c *Client) HeadInstance(ctx context.Context, name string, id string, param
 
 // UpdateInstanceWithBody Drain an instance, or change its attributes
 //
-// The instance keeps its TTL.
+// The instance keeps its TTL. An instance that is down gets a new weight when it returns, and one on a drained host when that drain ends.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3003,7 +3091,7 @@ func (c *Client) UpdateInstanceWithBody(ctx context.Context, name string, id str
 
 // UpdateInstance Drain an instance, or change its attributes
 //
-// The instance keeps its TTL.
+// The instance keeps its TTL. An instance that is down gets a new weight when it returns, and one on a drained host when that drain ends.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -3024,7 +3112,8 @@ func (c *Client) UpdateInstance(ctx context.Context, name string, id string, par
 //
 // To stay registered, repeat the request before `ttl` expires. If the instance has already expired, the same request registers it
 // again. A renewal updates only the fields in the request body. It never changes the weight, so a drained instance (weight 0) stays
-// drained until it expires.
+// drained. It also returns drained after it has expired or was down, unless it has deregistered. Any instance on a drained host gets
+// weight 0.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3045,7 +3134,8 @@ func (c *Client) RegisterInstanceWithBody(ctx context.Context, name string, id s
 //
 // To stay registered, repeat the request before `ttl` expires. If the instance has already expired, the same request registers it
 // again. A renewal updates only the fields in the request body. It never changes the weight, so a drained instance (weight 0) stays
-// drained until it expires.
+// drained. It also returns drained after it has expired or was down, unless it has deregistered. Any instance on a drained host gets
+// weight 0.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -3066,13 +3156,56 @@ func (c *Client) RegisterInstance(ctx context.Context, name string, id string, p
 //
 // To stay registered, repeat the request before `ttl` expires. If the instance has already expired, the same request registers it
 // again. A renewal updates only the fields in the request body. It never changes the weight, so a drained instance (weight 0) stays
-// drained until it expires.
+// drained. It also returns drained after it has expired or was down, unless it has deregistered. Any instance on a drained host gets
+// weight 0.
 //
 // Takes a body of the `text/plain` content type.
 //
 // Corresponds with PUT /v2/services/{name}/{id} (the `RegisterInstance` operationId).
 func (c *Client) RegisterInstanceWithTextBody(ctx context.Context, name string, id string, params *RegisterInstanceParams, body RegisterInstanceTextRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewRegisterInstanceRequestWithTextBody(c.Server, name, id, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarkInstanceDownWithBody Mark an instance as down
+//
+// The instance leaves all lists, and is shown only with `down=true`. Its record ends when it registers again, when you delete it, or
+// after a day. To keep the record for longer, repeat the request hourly, which does not change `since`. A service keeps its newest
+// 100 records.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with PUT /v2/services/{name}/{id}/down (the `MarkInstanceDown` operationId).
+func (c *Client) MarkInstanceDownWithBody(ctx context.Context, name string, id string, params *MarkInstanceDownParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarkInstanceDownRequestWithBody(c.Server, name, id, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarkInstanceDown Mark an instance as down
+//
+// The instance leaves all lists, and is shown only with `down=true`. Its record ends when it registers again, when you delete it, or
+// after a day. To keep the record for longer, repeat the request hourly, which does not change `since`. A service keeps its newest
+// 100 records.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with PUT /v2/services/{name}/{id}/down (the `MarkInstanceDown` operationId).
+func (c *Client) MarkInstanceDown(ctx context.Context, name string, id string, params *MarkInstanceDownParams, body MarkInstanceDownJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarkInstanceDownRequest(c.Server, name, id, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -7070,6 +7203,18 @@ func NewListServicesRequest(server string, params *ListServicesParams) (*http.Re
 
 		}
 
+		if params.Down != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "down", *params.Down, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Format != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "format", *params.Format, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
@@ -7226,6 +7371,18 @@ func NewHeadServicesRequest(server string, params *HeadServicesParams) (*http.Re
 		if params.Tag != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "tag", *params.Tag, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Down != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "down", *params.Down, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -7407,6 +7564,18 @@ func NewGetServiceRequest(server string, name string, params *GetServiceParams) 
 
 		}
 
+		if params.Down != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "down", *params.Down, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Format != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "format", *params.Format, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
@@ -7570,6 +7739,18 @@ func NewHeadServiceRequest(server string, name string, params *HeadServiceParams
 		if params.Tag != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "tag", *params.Tag, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Down != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "down", *params.Down, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -8021,6 +8202,75 @@ func NewRegisterInstanceRequestWithBody(server string, name string, id string, p
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
 		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPut, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.Traceparent != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "traceparent", *params.Traceparent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("traceparent", headerParam0)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewMarkInstanceDownRequest calls the generic MarkInstanceDown builder with application/json body
+func NewMarkInstanceDownRequest(server string, name string, id string, params *MarkInstanceDownParams, body MarkInstanceDownJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMarkInstanceDownRequestWithBody(server, name, id, params, "application/json", bodyReader)
+}
+
+// NewMarkInstanceDownRequestWithBody constructs an http.Request for the MarkInstanceDown method, with any body, and a specified content type
+func NewMarkInstanceDownRequestWithBody(server string, name string, id string, params *MarkInstanceDownParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "id", id, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v2/services/%s/%s/down", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
 	}
 
 	req, err := http.NewRequest(http.MethodPut, queryURL.String(), body)
@@ -12799,6 +13049,86 @@ func (r RegisterInstanceResponse) ContentType() string {
 	return ""
 }
 
+// MarkInstanceDownResponse200Headers the declared response headers of an HTTP 200 response for MarkInstanceDown
+type MarkInstanceDownResponse200Headers struct {
+	_ [0]func()
+
+	XEtcdClusterID *string
+	XEtcdIndex     *int64
+}
+
+// MarkInstanceDownResponse409Headers the declared response headers of an HTTP 409 response for MarkInstanceDown
+type MarkInstanceDownResponse409Headers struct {
+	_ [0]func()
+
+	XEtcdClusterID *string
+	XEtcdIndex     *int64
+}
+
+// MarkInstanceDownResponse503Headers the declared response headers of an HTTP 503 response for MarkInstanceDown
+type MarkInstanceDownResponse503Headers struct {
+	_ [0]func()
+
+	RetryAfter     *int
+	XEtcdClusterID *string
+	XEtcdIndex     *int64
+}
+
+// MarkInstanceDownResponseDefaultHeaders the declared response headers of an HTTP default response for MarkInstanceDown
+type MarkInstanceDownResponseDefaultHeaders struct {
+	_ [0]func()
+
+	XEtcdClusterID *string
+	XEtcdIndex     *int64
+}
+
+type MarkInstanceDownResponse struct {
+	_ [0]func()
+
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Instance
+	// JSON409 the response for an HTTP 409 `application/json` response
+	JSON409 *InstanceInV3
+	// JSON503 the response for an HTTP 503 `application/json` response
+	JSON503 *Unavailable
+	// JSONDefault the response for an HTTP default `application/json` response
+	JSONDefault *Error
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *MarkInstanceDownResponse200Headers
+	// Headers409 the parsed response headers for an HTTP 409 response
+	Headers409 *MarkInstanceDownResponse409Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *MarkInstanceDownResponse503Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *MarkInstanceDownResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r MarkInstanceDownResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MarkInstanceDownResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MarkInstanceDownResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // ListTopicsResponse200Headers the declared response headers of an HTTP 200 response for ListTopics
 type ListTopicsResponse200Headers struct {
 	_ [0]func()
@@ -14205,6 +14535,8 @@ func (c *ClientWithResponses) HeadServiceWithResponse(ctx context.Context, name 
 
 // DeregisterInstanceWithResponse Remove an instance
 //
+// This also removes an instance that is down. Nothing remembers its weight.
+//
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with DELETE /v2/services/{name}/{id} (the `DeregisterInstance` operationId).
@@ -14244,7 +14576,7 @@ func (c *ClientWithResponses) HeadInstanceWithResponse(ctx context.Context, name
 
 // UpdateInstanceWithBodyWithResponse Drain an instance, or change its attributes
 //
-// The instance keeps its TTL.
+// The instance keeps its TTL. An instance that is down gets a new weight when it returns, and one on a drained host when that drain ends.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -14259,7 +14591,7 @@ func (c *ClientWithResponses) UpdateInstanceWithBodyWithResponse(ctx context.Con
 
 // UpdateInstanceWithResponse Drain an instance, or change its attributes
 //
-// The instance keeps its TTL.
+// The instance keeps its TTL. An instance that is down gets a new weight when it returns, and one on a drained host when that drain ends.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -14276,7 +14608,8 @@ func (c *ClientWithResponses) UpdateInstanceWithResponse(ctx context.Context, na
 //
 // To stay registered, repeat the request before `ttl` expires. If the instance has already expired, the same request registers it
 // again. A renewal updates only the fields in the request body. It never changes the weight, so a drained instance (weight 0) stays
-// drained until it expires.
+// drained. It also returns drained after it has expired or was down, unless it has deregistered. Any instance on a drained host gets
+// weight 0.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -14293,7 +14626,8 @@ func (c *ClientWithResponses) RegisterInstanceWithBodyWithResponse(ctx context.C
 //
 // To stay registered, repeat the request before `ttl` expires. If the instance has already expired, the same request registers it
 // again. A renewal updates only the fields in the request body. It never changes the weight, so a drained instance (weight 0) stays
-// drained until it expires.
+// drained. It also returns drained after it has expired or was down, unless it has deregistered. Any instance on a drained host gets
+// weight 0.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -14310,7 +14644,8 @@ func (c *ClientWithResponses) RegisterInstanceWithResponse(ctx context.Context, 
 //
 // To stay registered, repeat the request before `ttl` expires. If the instance has already expired, the same request registers it
 // again. A renewal updates only the fields in the request body. It never changes the weight, so a drained instance (weight 0) stays
-// drained until it expires.
+// drained. It also returns drained after it has expired or was down, unless it has deregistered. Any instance on a drained host gets
+// weight 0.
 //
 // Takes a body of the `text/plain` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -14321,6 +14656,40 @@ func (c *ClientWithResponses) RegisterInstanceWithTextBodyWithResponse(ctx conte
 		return nil, err
 	}
 	return ParseRegisterInstanceResponse(rsp)
+}
+
+// MarkInstanceDownWithBodyWithResponse Mark an instance as down
+//
+// The instance leaves all lists, and is shown only with `down=true`. Its record ends when it registers again, when you delete it, or
+// after a day. To keep the record for longer, repeat the request hourly, which does not change `since`. A service keeps its newest
+// 100 records.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /v2/services/{name}/{id}/down (the `MarkInstanceDown` operationId).
+func (c *ClientWithResponses) MarkInstanceDownWithBodyWithResponse(ctx context.Context, name string, id string, params *MarkInstanceDownParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarkInstanceDownResponse, error) {
+	rsp, err := c.MarkInstanceDownWithBody(ctx, name, id, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarkInstanceDownResponse(rsp)
+}
+
+// MarkInstanceDownWithResponse Mark an instance as down
+//
+// The instance leaves all lists, and is shown only with `down=true`. Its record ends when it registers again, when you delete it, or
+// after a day. To keep the record for longer, repeat the request hourly, which does not change `since`. A service keeps its newest
+// 100 records.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /v2/services/{name}/{id}/down (the `MarkInstanceDown` operationId).
+func (c *ClientWithResponses) MarkInstanceDownWithResponse(ctx context.Context, name string, id string, params *MarkInstanceDownParams, body MarkInstanceDownJSONRequestBody, reqEditors ...RequestEditorFn) (*MarkInstanceDownResponse, error) {
+	rsp, err := c.MarkInstanceDown(ctx, name, id, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarkInstanceDownResponse(rsp)
 }
 
 // ListTopicsWithResponse List the topics
@@ -19796,6 +20165,131 @@ func ParseRegisterInstanceResponse(rsp *http.Response) (*RegisterInstanceRespons
 		response.Headers503 = &headers
 	case true:
 		var headers RegisterInstanceResponseDefaultHeaders
+		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdClusterID = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Index"); len(values) > 0 {
+			var value int64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdIndex = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParseMarkInstanceDownResponse parses an HTTP response from a MarkInstanceDownWithResponse call
+func ParseMarkInstanceDownResponse(rsp *http.Response) (*MarkInstanceDownResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MarkInstanceDownResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Instance
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
+		var dest InstanceInV3
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON409 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Error
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers MarkInstanceDownResponse200Headers
+		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdClusterID = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Index"); len(values) > 0 {
+			var value int64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdIndex = &value
+		}
+		response.Headers200 = &headers
+	case rsp.StatusCode == 409:
+		var headers MarkInstanceDownResponse409Headers
+		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdClusterID = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Index"); len(values) > 0 {
+			var value int64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdIndex = &value
+		}
+		response.Headers409 = &headers
+	case rsp.StatusCode == 503:
+		var headers MarkInstanceDownResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdClusterID = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Index"); len(values) > 0 {
+			var value int64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdIndex = &value
+		}
+		response.Headers503 = &headers
+	case true:
+		var headers MarkInstanceDownResponseDefaultHeaders
 		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
