@@ -204,7 +204,7 @@ func (x *matrix) checkV2() {
 				method = http.MethodHead // which spares making it
 			}
 			c := classOfRank[need]
-			if _, differ := x.state.served[classServices]; differ && pattern == route.Instance {
+			if _, differ := x.state.served[classServices]; differ && strings.HasPrefix(pattern, route.Instance) {
 				c = classV3User // and then the keys of v2 are open
 			} else if differ && strings.HasPrefix(pattern, route.Services) {
 				c = classServices

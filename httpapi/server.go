@@ -264,7 +264,7 @@ func (s *Server) Start(b Backend) {
 	s.serving.Go(func() { s.services.Run(s.closing, s.log) })
 	registry := services.New(b, services.Config{
 		Failures: failures, ClusterID: clusterID, Guard: guard, Policy: s.services, Memory: s.memory, Closing: s.closing,
-		Keys: keys.Backend(), MaxValueBytes: c.MaxValueBytes, Now: c.Now,
+		Keys: keys.Backend(), DoFor: keys.DoFor, Member: b, MaxValueBytes: c.MaxValueBytes, Now: c.Now,
 	})
 	s.serving.Go(func() { v2api.KeepFresh(s.closing, b.Healthy, keys.Freshness(), registry.Freshness()) })
 	s.uses = coordapi.New(keys.Backend(), coordapi.Config{

@@ -338,16 +338,17 @@ func TestEveryRouteIsTested(t *testing.T) {
 		"/v2/undo/*":     "TestUndo",
 		"/v2/forget/*":   "TestChangesAndForget",
 
-		"/v2/services/{name}/{id}": "TestServiceWrites",
-		"/v2/auth/unified":         "TestAccessMatrix",
-		"/v2/backup":               "TestBackup",
-		"/v2/history/*":            "TestPermissionsOnKeys",
-		"/metrics":                 "TestAccessTable",
-		"/livez/{check}":           "cluster.txt",
-		"/readyz/{check}":          "cluster.txt",
-		"/config/local/log":        "TestAccessTable",
-		"/v2/auth/users/*":         "auth.txt",
-		"/v2/auth/roles/*":         "auth.txt",
+		"/v2/services/{name}/{id}":      "TestServiceWrites",
+		"/v2/services/{name}/{id}/down": "TestDownInstances",
+		"/v2/auth/unified":              "TestAccessMatrix",
+		"/v2/backup":                    "TestBackup",
+		"/v2/history/*":                 "TestPermissionsOnKeys",
+		"/metrics":                      "TestAccessTable",
+		"/livez/{check}":                "cluster.txt",
+		"/readyz/{check}":               "cluster.txt",
+		"/config/local/log":             "TestAccessTable",
+		"/v2/auth/users/*":              "auth.txt",
+		"/v2/auth/roles/*":              "auth.txt",
 	}
 	var asked strings.Builder
 	for _, file := range scripts(t) {

@@ -30,7 +30,7 @@ type racedMember struct {
 }
 
 func (m *racedMember) Get(ctx context.Context, r cluster.Read) (cluster.Answer, error) {
-	if !r.Quorum {
+	if !r.Quorum && r.History == nil {
 		r.At = m.copyAt.Load()
 	}
 	return m.Node.Get(ctx, r)
@@ -95,9 +95,12 @@ func (x instanceRoutes) lifeOfAnInstance() {
 	x.expect("PUT web/a?ttl=1", "10.0.0.6:80", 200, `"weight":0,"tags":["x"]`)
 	apitest.Expect(x.t, x.address, fmt.Sprint("GET /v2/keys/services/web/a?wait=true&waitIndex=", last.Index+1), "", 200, `"ttl":1,`)
 
-	// After an expiry, only the PUT brings the instance back.
+	// After an expiry, only the PUT brings the instance back. It is drained until it has deregistered.
 	time.Sleep(3 * time.Second)
 	x.expect("GET web/a", "", 404, "no instance")
+	x.expect("PUT web/a?ttl=1", body, 201, `"weight":0`)
+	time.Sleep(3 * time.Second)
+	x.expect("DELETE web/a", "", 200, `"reason":"stopped renewing"`)
 	x.expect("PATCH web/a", `{"weight":1}`, 404, "no instance")
 	x.expect("DELETE web/a", "", 404, "no instance")
 	x.expect("PUT web/a", body, 201, `"weight":3`)

@@ -26,6 +26,7 @@ var idempotent = map[string]string{
 	route.Undo + "/*":                                 http.MethodPost,
 	route.V3Undo:                                      http.MethodPost,
 	route.Instance:                                    http.MethodPut,
+	route.InstanceDown:                                http.MethodPut,
 	"/v3/lease/keepalive":                             http.MethodPost,
 }
 

@@ -116,6 +116,9 @@ func WeightPatch(weight int) (Change, error) {
 	return ParsePatch(`{"weight":` + strconv.Itoa(weight) + `}`)
 }
 
+// SetsWeight reports whether the change names a weight.
+func (c Change) SetsWeight() bool { return c.fields["weight"] != nil }
+
 // Apply returns the new value of the key with the last element id. If the change makes no difference,
 // that is stored itself, however it is spelled, so the writer can tell that no watcher need wake.
 func (c Change) Apply(id, stored string) (string, error) {

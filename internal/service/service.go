@@ -61,6 +61,7 @@ func (in Instance) HasTags(tags ...string) bool {
 type Service struct {
 	Name      string     `json:"name"`
 	Instances []Instance `json:"instances"`
+	Down      []Down     `json:"down,omitempty"` // only if the reader asks for them
 }
 
 // Skipped is a key below Dir that is no instance.
@@ -130,6 +131,10 @@ type Listing struct {
 
 	// APIs are those whose readable keys all count as instances. It is nil unless the cluster is unified.
 	APIs []string `json:"apis,omitzero"`
+
+	// Drains are the drained hosts that the reader may see. It is nil unless the reader has asked what is down,
+	// and the member knows that question.
+	Drains []Drain `json:"drains,omitzero"`
 
 	// Partial means that Services has only those that may have changed since the reader's last listing. One that
 	// is gone has no instances, and Skipped is empty.

@@ -19,6 +19,8 @@ const (
 	Services = "/v2/services"
 	Instance = Services + "/{name}/{id}"
 
+	InstanceDown = Instance + "/down"
+
 	LiveCheck  = "/livez/{check}"
 	ReadyCheck = "/readyz/{check}"
 )
@@ -58,6 +60,7 @@ var Table = numbered(slices.Concat([]*Route{
 	{Pattern: Services, Methods: "GET", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler, BothAPIs: true},
 	{Pattern: Services + "/*", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler, BothAPIs: true},                           // a service, or a mistaken path of an instance
 	{Pattern: Instance, Methods: "GET,PUT,PATCH,DELETE", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler, BothAPIs: true}, // an unclean path of a list may match too
+	{Pattern: InstanceDown, Methods: "PUT", Read: ByKey, Write: ByKey, Label: Services, BothAPIs: true},
 	{Pattern: "/v2/backup", Methods: "GET", Read: Root, Write: Root, Label: "/v2/backup", Backup: true},
 	{Pattern: "/v2/stats/groups", Methods: "GET", Read: Public, Write: Public, Label: "/v2/stats"},
 	{Pattern: "/v2/cluster", Methods: "GET", Read: Public, Write: Public, Label: "/v2/cluster"}, // one kind of finding depends on the caller

@@ -34,6 +34,7 @@ type census map[string]tally
 
 type tally struct {
 	instances  int
+	down       int       // instances that are down
 	inV2, inV3 bool      // where the service has or had keys
 	leasedAt   time.Time // when a census last saw a v3 instance with a lease
 }
@@ -49,6 +50,12 @@ func (c census) addInstance(name, api string, in service.Instance) {
 	if t.instances++; api == service.V3 && in.TTL > 0 {
 		t.leasedAt = time.Now()
 	}
+	c[name] = t
+}
+
+func (c census) addDown(name string, n int) {
+	t := c[name]
+	t.down += n
 	c[name] = t
 }
 

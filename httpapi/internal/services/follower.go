@@ -120,7 +120,7 @@ func (f *Follower) Exclusion() string {
 // member's index.
 func (f *Follower) watch(ctx context.Context, next uint64, revision int64) (uint64, error) {
 	q := f.query
-	w, a, err := f.source.Watch(ctx, watch.Request{Key: q.key(), Recursive: true, Stream: true, From: next})
+	w, a, err := f.source.Watch(ctx, watch.Request{Key: q.key(), Recursive: true, Hidden: q.Down, Stream: true, From: next})
 	if err != nil {
 		return 0, err
 	}

@@ -48,22 +48,23 @@ func (s *Server) serveInstance(w http.ResponseWriter, r *http.Request) error {
 	}
 	c := instanceCall{instanceRequest: req, server: s, rights: s.config.Policy.RightsOf(ctx, grant)}
 	var in service.Instance
-	status, h := http.StatusOK, w.Header()
+	p, h := plan{status: http.StatusOK}, w.Header()
 	switch {
 	case c.rights.open == access.V2 && access.UserOf(ctx) == "":
 		err = c.rights.denied()
 	case isRead(r):
 		h.Set("Cache-Control", "no-store")
 		in, err = c.get(ctx)
-	case !grant.Writes(c.key).Node: // Config.Keys would not be asked about a write that changes nothing
+	case !grant.Writes(c.key).Node: // Config.DoFor would not be asked about a write that changes nothing
 		err = access.Lacks(ctx, "write", c.key)
 	default:
-		in, status, err = c.write(ctx)
+		p, err = c.write(ctx)
+		in = c.shown(p)
 	}
 	if err != nil {
 		return err
 	}
-	if status == http.StatusCreated {
+	if p.status == http.StatusCreated {
 		location := "/v2" + c.key.String()
 		if v2api.ShowsProxy(r.Header) { // a relative reference keeps any prefix that the proxy has removed
 			location = "./" + c.id
@@ -74,12 +75,15 @@ func (s *Server) serveInstance(w http.ResponseWriter, r *http.Request) error {
 	var warning string
 	if r.Method != http.MethodDelete && in.API == service.V2 && c.rights.unguarded(c.key) {
 		warning = "the instance is left out: " + c.rights.exclusion().Explanation()
+	} else if p.drained != "" && c.method == http.MethodPatch { // libraries report a registration's warning as an error
+		warning = fmt.Sprintf("the host %s is drained, so the weight applies when that drain ends", p.drained)
 	}
-	reply.JSON(w, status, struct {
+	reply.JSON(w, p.status, struct {
 		service.Instance
-		Key     string `json:"key"`
-		Warning string `json:"warning,omitempty"`
-	}{in, c.key.String(), warning}, "\n")
+		Key     string          `json:"key"`
+		Down    *service.Outage `json:"down,omitempty"`
+		Warning string          `json:"warning,omitempty"`
+	}{in, c.key.String(), p.down, warning}, "\n")
 	return nil
 }
 
@@ -119,16 +123,7 @@ func (c *instanceCall) get(ctx context.Context) (service.Instance, error) {
 func (c *instanceCall) read(ctx context.Context, quorum bool) (*store.Node, error) {
 	a, err := c.server.config.Keys.Get(ctx, cluster.Read{Key: c.key, Quorum: quorum})
 	c.index = a.Index
-	if err != nil {
-		if hasCode(err, store.CodeKeyNotFound, store.CodeNotDir) {
-			err = nil
-		}
-		return nil, err
-	}
-	if a.Tree != nil {
-		a.Tree.Close()
-	}
-	return a.Event.Node, nil
+	return nodeIn(a, err)
 }
 
 // instanceOf returns what a node of v2 stands for, or why lists skip it.

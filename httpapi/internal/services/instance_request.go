@@ -24,11 +24,29 @@ type instanceRequest struct {
 
 	change service.Change // what a PUT or PATCH makes of an instance that exists
 	first  string         // the value of an instance that a PUT creates
-	ttl    int64          // of a PUT, in seconds
+
+	ttl      int64 // of a PUT, in seconds
+	ttlGiven bool
+
+	outage *service.Outage // of a PUT that marks the instance as down
+}
+
+// registers reports whether the request is a registration or a renewal.
+func (req *instanceRequest) registers() bool {
+	return req.method == http.MethodPut && req.outage == nil
+}
+
+// ttlAfter returns the TTL that a registration gives its instance, or 0 if that stays permanent.
+func (req *instanceRequest) ttlAfter(permanent bool) int64 {
+	if permanent && !req.ttlGiven {
+		return 0
+	}
+	return req.ttl
 }
 
 func parseInstanceRequest(r *http.Request) (req instanceRequest, err error) {
-	if route.Of(r).Pattern != route.Instance {
+	pattern := route.Of(r).Pattern
+	if pattern != route.Instance && pattern != route.InstanceDown {
 		return req, errors.New("an instance is " + route.Services + "/NAME/ID; NAME and ID are not empty, and have no slash")
 	}
 	names := route.Names(r)
@@ -37,10 +55,17 @@ func parseInstanceRequest(r *http.Request) (req instanceRequest, err error) {
 		return req, err
 	}
 	req.key = root.Child(req.name).Child(req.id)
+	body := string(httpserver.ReceivedBody(r))
+	if pattern == route.InstanceDown {
+		req.outage = &service.Outage{}
+		if body, *req.outage, err = service.ParseDownReport(body); err != nil {
+			return req, err
+		}
+	}
 	if err := req.parseQuery(r.URL.RawQuery); err != nil {
 		return req, err
 	}
-	switch body := string(httpserver.ReceivedBody(r)); {
+	switch {
 	case r.Method == http.MethodPut:
 		req.first, req.change, err = service.ParseRegistration(req.id, body)
 	case r.Method == http.MethodPatch:
@@ -61,7 +86,7 @@ func (req *instanceRequest) parseQuery(query string) error {
 			return fmt.Errorf("the query cannot be read: %w", err)
 		case name == "" && value == "":
 			continue
-		case req.method != http.MethodPut:
+		case !req.registers():
 			return fmt.Errorf("%.40q is not a parameter of this request, which takes none", name)
 		case name != "ttl":
 			return fmt.Errorf("%.40q is not a parameter of this request, which takes ttl", name)
@@ -75,6 +100,6 @@ func (req *instanceRequest) parseQuery(query string) error {
 			return fmt.Errorf(`"ttl" must be at least 1s and at most ten years, not %.40q`, value)
 		}
 	}
-	req.ttl = coord.Seconds(ttl)
+	req.ttl, req.ttlGiven = coord.Seconds(ttl), given
 	return nil
 }

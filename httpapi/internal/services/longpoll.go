@@ -51,7 +51,7 @@ func (s *Server) isBehind(ctx context.Context, req request) (bool, error) {
 // resume follows a copy that any member has made: the result of q before the index next, with that view. Without
 // an index or a revision, it watches that API from now on.
 func (f *Follower) resume(ctx context.Context, q Query, next uint64, view string) error {
-	f.query = Query{Rights: f.policy.RightsOf(ctx, f.grant()), Name: q.Name, Tags: q.Tags}
+	f.query = Query{Rights: f.policy.RightsOf(ctx, f.grant()), Name: q.Name, Tags: q.Tags, Down: q.Down}
 	digest, revision := parseView(view)
 	if digest != f.query.Rights.digest() {
 		return nil

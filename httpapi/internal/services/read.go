@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/budget"
@@ -41,6 +42,7 @@ type Query struct {
 	Name   string   // one element of a key; "" means all services
 	Tags   []string // an instance must have all; a service without such instances is left out
 	Quorum bool     // linearizable; otherwise from the member's own copy, which needs no quorum
+	Down   bool     // also the instances that are down, and the drained hosts
 
 	examples bool   // keep only the first instance of each service.HostKind in a service and API, to save memory
 	census   census // if not nil, it counts the instances, and the listing has only the names of the services
@@ -73,6 +75,7 @@ type reading struct {
 	v3 v3kv.Space     // nil if none of its keys may be read
 
 	revision int64 // of v3, as a quorum has confirmed it; or 0
+	source   Source
 }
 
 // open begins the read. Unless it fails, the caller closes the result.
@@ -80,7 +83,8 @@ func open(ctx context.Context, src Source, q Query) (r reading, err error) {
 	if r.v3, r.revision, err = openV3(ctx, src, q); err != nil {
 		return r, err
 	}
-	r.v2, err = src.Get(ctx, cluster.Read{Key: q.key(), Recursive: q.Name == "", Quorum: q.Quorum})
+	r.source = src
+	r.v2, err = src.Get(ctx, cluster.Read{Key: q.key(), Recursive: q.Name == "" || q.Down, Quorum: q.Quorum})
 	if hasCode(err, store.CodeKeyNotFound, store.CodeNotDir) {
 		r.v2, err = cluster.Answer{Index: r.v2.Index}, nil
 	}
@@ -102,13 +106,21 @@ type collector struct {
 
 	api          string // of the keys that are being added; "" unless the cluster is unified
 	hasUnguarded bool   // Skipped has the one entry for all unguarded keys
+
+	listed map[string]bool // with Query.Down, the IDs of the last service's instances, whatever their tags
 }
 
 // collect turns the result of open into the listing, and charges its memory to the share.
 func (c *collector) collect(ctx context.Context, r reading) error {
 	c.Listing = service.Listing{Index: r.v2.Index, Services: []service.Service{}, Skipped: []service.Skipped{}, APIs: c.query.Rights.apis()}
+	if c.query.Down {
+		c.listed = map[string]bool{}
+	}
 	var revision int64
 	err := c.addV2(ctx, r.v2)
+	if err == nil && c.query.Down {
+		err = c.addDrains(ctx, r.source)
+	}
 	if err == nil && r.v3 != nil {
 		revision, err = c.addV3(ctx, r.v3)
 	}
@@ -127,12 +139,17 @@ func (c *collector) addV2(ctx context.Context, a cluster.Answer) error {
 	if err == nil && a.Tree != nil {
 		err = c.addTree(ctx, a.Tree)
 	}
-	c.dropUnmatched()
+	c.finishService()
 	return err
 }
 
 func (c *collector) addTree(ctx context.Context, tree *store.Tree) error {
-	if _, err := tree.Select(store.Selection{Depth: 2, Progress: true}); err != nil {
+	selection := store.Selection{Depth: 2, Progress: true}
+	if c.query.Down {
+		selection.Hidden = true
+		selection.Depth = downDepth - c.query.key().Depth()
+	}
+	if _, err := tree.Select(selection); err != nil {
 		return err
 	}
 	for ctx.Err() == nil {
@@ -152,6 +169,8 @@ func (c *collector) add(e *store.Entry, tree *store.Tree) error {
 	switch level := n.Key.Depth() - root.Depth(); {
 	case e.Skipped || !c.query.Rights.shows(n.Key) || level == 0 && n.Dir:
 		return nil
+	case level > 2 || strings.Contains(key, "/_"): // only Query.Down reads these
+		return c.addDown(e, tree)
 	case c.query.Rights.unguarded(n.Key):
 		if !n.Dir { // a directory stays when its instances have moved to v3
 			c.skipUnguarded()
@@ -165,14 +184,12 @@ func (c *collector) add(e *store.Entry, tree *store.Tree) error {
 		return c.skip(key, errDirectory.Error())
 	case e.Large > service.MaxValueBytes:
 		return c.skip(key, service.ErrTooLong.Error())
-	case e.Large > 0:
-		value, err := tree.Value()
-		if err != nil {
-			return err
-		}
-		return c.addNode(n, value)
 	}
-	return c.addNode(n, n.Value)
+	value, err := valueOf(e, tree)
+	if err != nil {
+		return err
+	}
+	return c.addNode(n, value)
 }
 
 func (c *collector) addNode(n *store.Node, value string) error {
@@ -198,7 +215,7 @@ func ttlOf(n *store.Node) int64 {
 }
 
 func (c *collector) addService(key, name string) error {
-	c.dropUnmatched()
+	c.finishService()
 	c.Services = append(c.Services, service.Service{Name: name, Instances: []service.Instance{}})
 	if c.query.census != nil {
 		c.query.census.addService(name, c.api)
@@ -209,6 +226,9 @@ func (c *collector) addService(key, name string) error {
 // addInstance adds to the last service, which was added just before its keys.
 func (c *collector) addInstance(key, value string, in service.Instance) error {
 	last := &c.Services[len(c.Services)-1]
+	if c.listed != nil {
+		c.listed[in.ID] = true
+	}
 	if c.query.census != nil {
 		c.query.census.addInstance(last.Name, c.api, in)
 		return nil
@@ -238,10 +258,15 @@ func (c *collector) skipUnguarded() {
 	}
 }
 
-// dropUnmatched removes the last service if the tags have left it no instance.
-func (c *collector) dropUnmatched() {
-	if last := len(c.Services) - 1; last >= 0 && len(c.query.Tags) > 0 && len(c.Services[last].Instances) == 0 {
-		c.Services = c.Services[:last]
+// finishService completes the last service, and removes it if the tags have left it no instance.
+func (c *collector) finishService() {
+	if len(c.Services) == 0 {
+		return
+	}
+	last := &c.Services[len(c.Services)-1]
+	c.finishDown(last)
+	if len(c.query.Tags) > 0 && len(last.Instances) == 0 && len(last.Down) == 0 {
+		c.Services = c.Services[:len(c.Services)-1]
 	}
 }
 

@@ -52,7 +52,8 @@ func (req request) longestWait() time.Duration {
 
 // mayBePartial reports whether the response to a long poll may have only the services that have changed.
 func (req request) mayBePartial() bool {
-	return req.partial && req.waitIndex > 0 && req.view != "" && req.Name == "" && !req.prometheus
+	plainList := req.Name == "" && !req.prometheus && !req.Down
+	return req.partial && req.waitIndex > 0 && req.view != "" && plainList
 }
 
 // listedName returns the service in the path of a list, or "" for all. Unlike the path of an instance, that
@@ -91,6 +92,7 @@ func parseRequest(r *http.Request) (request, error) {
 	if !seen["maxStale"] && (req.wait || !req.Quorum) { // a quorum read is never old, but a wait for it can be
 		req.maxStale = defaultMaxStale
 	}
+	req.Down = req.Down && !req.prometheus // a target is never down
 	if req.wait && r.Method != http.MethodGet {
 		return req, reply.NewV2Error(apierror.V2InvalidField, `"wait" can only be used with GET requests`)
 	}
@@ -109,6 +111,8 @@ func (req *request) set(name, value string) (err error) {
 	case "format":
 		req.prometheus = value == "prometheus"
 		valid, advice = req.prometheus || value == "json", "use json or prometheus"
+	case "down":
+		req.Down, err = strconv.ParseBool(value)
 	case "quorum":
 		req.Quorum, err = strconv.ParseBool(value)
 	case "maxStale":

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
@@ -23,6 +24,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/internal/service"
+	"github.com/witan-kv/witan/store"
 )
 
 // errWaitOver is why a long poll gets its response although nothing has changed.
@@ -38,9 +40,18 @@ type Config struct {
 	Closing   context.Context // ends long polls
 
 	// For the route of one instance.
-	Keys          v2api.Backend // checks the caller's permissions
+	Keys          v2api.Backend                                                                       // checks the caller's permissions
+	DoFor         func(ctx context.Context, key store.Key, cmd store.Command) (cluster.Answer, error) // see v2api.Server.DoFor
+	Member        Member
 	MaxValueBytes int
 	Now           func() time.Time // the wall clock from which the "expiration" of keys is computed
+}
+
+// Member is the part of httpapi.Backend with which a member writes on its own account.
+type Member interface {
+	Do(ctx context.Context, cmd store.Command, seen uint64) (cluster.Answer, error)
+	Leader() (cluster.Member, bool)
+	Status() cluster.Status
 }
 
 // Server has the handlers of /v2/services. It is safe for concurrent use.
@@ -72,11 +83,13 @@ func (s *Server) Freshness() *v2api.Freshness { return &s.fresh }
 
 // Handlers returns the handlers for the rows of route.Table that this package serves.
 func (s *Server) Handlers() route.Handlers {
-	return route.Handlers{route.Services: s.handle, route.Services + "/*": s.handle, route.Instance: s.handle}
+	return route.Handlers{
+		route.Services: s.handle, route.Services + "/*": s.handle, route.Instance: s.handle, route.InstanceDown: s.handle,
+	}
 }
 
 func (s *Server) handle(w http.ResponseWriter, r *http.Request) {
-	if !isRead(r) && route.Of(r).Pattern != route.Instance && !strings.Contains(route.Rest(r), "/") {
+	if !isRead(r) && route.Of(r).Pattern == route.Services+"/*" && !strings.Contains(route.Rest(r), "/") {
 		httpserver.Allow(http.MethodGet)(nil).ServeHTTP(w, r) // 405: a whole service is only read
 		return
 	}
@@ -237,5 +250,6 @@ func (req request) document(l service.Listing) any {
 		service.Service
 		Skipped []service.Skipped `json:"skipped"`
 		APIs    []string          `json:"apis,omitzero"`
-	}{l.Index, l.View, one, l.Skipped, l.APIs}
+		Drains  []service.Drain   `json:"drains,omitzero"`
+	}{l.Index, l.View, one, l.Skipped, l.APIs, l.Drains}
 }

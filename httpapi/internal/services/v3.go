@@ -97,7 +97,7 @@ func (c *collector) addV3(ctx context.Context, space v3kv.Space) (int64, error) 
 		failed = c.addV3Key(at, name, id)
 		return failed == nil
 	})
-	c.dropUnmatched()
+	c.finishService()
 	c.Services = merge(fromV2, c.Services)
 	return revision, cmp.Or(failed, err)
 }

@@ -129,6 +129,23 @@ func (b *authBackend) Do(ctx context.Context, cmd store.Command, seen uint64) (c
 	return a, err
 }
 
+func (b *authBackend) doFor(ctx context.Context, key store.Key, cmd store.Command) (cluster.Answer, error) {
+	c := b.guard.CallerOf(ctx)
+	grant, err := c.Grant(ctx)
+	if err != nil {
+		return cluster.Answer{}, err
+	}
+	if !grant.Writes(key).Node {
+		return cluster.Answer{}, denied(ctx, "write", key, false)
+	}
+	cmd.User = c.Name()
+	if cmd.User != "" || !grant.IsRoot() {
+		ctx = whileGranted(ctx, c, grant, key, nil)
+	}
+	a, err := b.Backend.Do(ctx, cmd, 0)
+	return cluster.Answer{Index: a.Index}, err
+}
+
 // refreshFile makes an update that refreshes, and denies it on a directory. A renewal must not wait for this
 // member's disk, as a look at the key would. A swap without a condition does the same, to files only.
 func (b *authBackend) refreshFile(ctx context.Context, cmd store.Command, seen uint64) (cluster.Answer, error) {

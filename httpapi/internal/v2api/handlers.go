@@ -1,6 +1,7 @@
 package v2api
 
 import (
+	"context"
 	"net/http"
 	"runtime"
 
@@ -30,6 +31,12 @@ func New(b Backend, c Config) *Server {
 
 // Backend returns the keys behind the checks of permissions and limits, for other routes that use keys.
 func (s *Server) Backend() Backend { return s.backend }
+
+// DoFor applies a command that the member has composed for a caller who may write key. The command may also have
+// keys that belong to that key, and needs no permission for them. The result has no events.
+func (s *Server) DoFor(ctx context.Context, key store.Key, cmd store.Command) (cluster.Answer, error) {
+	return s.backend.doFor(ctx, key, cmd)
+}
 
 // Freshness returns the age of the keys, for KeepFresh.
 func (s *Server) Freshness() *Freshness { return &s.fresh }

@@ -61,19 +61,29 @@ func WithObserver(ctx context.Context, observe func(List)) context.Context {
 
 // Get reads a service, or all if name is "", with a quorum.
 func Get(ctx context.Context, c Client, name string) (List, error) {
+	return get(ctx, c, name, url.Values{"quorum": {"true"}})
+}
+
+// GetWithDown is Get with the instances that are down and the drained hosts, if the member knows those.
+func GetWithDown(ctx context.Context, c Client, name string) (List, error) {
+	return get(ctx, c, name, url.Values{"quorum": {"true"}, "down": {"true"}})
+}
+
+func get(ctx context.Context, c Client, name string, query url.Values) (List, error) {
 	type body struct {
 		service.Listing
 		Instances []service.Instance `json:"instances"`
+		Down      []service.Down     `json:"down"`
 	}
 	response, err := hedge.Do(ctx, func(ctx context.Context, _ func()) (b body, err error) {
-		err = c.Call(ctx, http.MethodGet, target(name, url.Values{"quorum": {"true"}}), nil, &b)
+		err = c.Call(ctx, http.MethodGet, target(name, query), nil, &b)
 		return b, err
 	}, nil)
 	if e, ok := errors.AsType[statusError](err); ok && e.StatusCode() == http.StatusNotFound {
 		return List{}, nil
 	}
 	if name != "" {
-		response.Services = []service.Service{{Name: name, Instances: response.Instances}}
+		response.Services = []service.Service{{Name: name, Instances: response.Instances, Down: response.Down}}
 	}
 	l := List{response.Listing, name}
 	if observe, ok := ctx.Value(observerKey{}).(func(List)); ok && err == nil {
