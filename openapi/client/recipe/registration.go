@@ -1,8 +1,12 @@
 package recipe
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"maps"
+	"net/http"
 	"path"
 	"sync"
 	"time"
@@ -16,6 +20,7 @@ import (
 // the value: others may change the attributes, and a renewal must not undo that.
 type registration struct {
 	client  *client.Client
+	route   instanceRoute
 	key     string
 	ttl     time.Duration
 	address string
@@ -25,24 +30,22 @@ type registration struct {
 	attributes Attributes
 
 	spoiled bool // the key has another value now; the next renewal replaces it
+	written bool // the key or a down record may exist
 }
 
-// run writes the key, renews it until ctx ends or a permanent error, and removes it.
-func (g *registration) run(ctx context.Context) error {
-	written := false
-	r, err := retry(ctx, func() (*client.Response, error) {
+// cleanupTimeout bounds the last request of a registration. If that fails, the key expires.
+const cleanupTimeout = 20 * time.Second
+
+// keepListed writes the key, and renews it until ctx ends or a permanent error.
+func (g *registration) keepListed(ctx context.Context) error {
+	n, err := retry(ctx, func() (*client.Node, error) {
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		r, err := g.write(ctx, nil)
-		written = written || err == nil || errors.Is(err, client.ErrOutcomeUnknown)
-		return r, err
+		return g.takeOver(ctx)
 	})
 	if err == nil {
-		err = g.keep(ctx, r.Node.ModifiedIndex)
-	}
-	if written {
-		g.entry().CleanUp(ctx)
+		err = g.keep(ctx, n.ModifiedIndex)
 	}
 	if ctx.Err() != nil {
 		return nil
@@ -50,10 +53,71 @@ func (g *registration) run(ctx context.Context) error {
 	return err
 }
 
-// write sets the value. It is awaited even if ctx ends, or it could be applied after the removal.
-func (g *registration) write(ctx context.Context, prevExist *bool) (*client.Response, error) {
-	return g.client.Set(context.WithoutCancel(ctx), g.key, g.value, &client.SetOptions{TTL: g.ttl, PrevExist: prevExist})
+// takeOver makes the first write. The key of an earlier run may still exist, and the route keeps its weight. That is
+// right only for a drain.
+func (g *registration) takeOver(ctx context.Context) (*client.Node, error) {
+	wanted := g.weight()
+	n, err := g.write(ctx, nil)
+	if err != nil {
+		return nil, err
+	}
+	if existed := n.CreatedIndex != n.ModifiedIndex; existed && g.weight() != wanted && g.weight() != 0 {
+		g.attributes.Weight = &wanted
+		err = g.route.call(context.WithoutCancel(ctx), http.MethodPatch, "", map[string]int{"weight": wanted})
+	}
+	return n, err
 }
+
+// finish removes the instance, or marks it as down if a Failure has ended ctx. It returns the last attributes and err.
+func (g *registration) finish(ctx context.Context, err error) (Attributes, error) {
+	failure, failed := errors.AsType[*Failure](context.Cause(ctx))
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), min(g.ttl, cleanupTimeout))
+	defer cancel()
+	_, _ = retry(ctx, func() (none struct{}, err error) {
+		switch {
+		case failed:
+			err = g.markDown(ctx, failure)
+		case g.written:
+			err = g.route.call(ctx, http.MethodDelete, "", nil)
+		}
+		if errors.Is(err, errNoRoute) {
+			err = g.entry().Remove(ctx)
+		}
+		return none, err
+	})
+	return g.attributes, err
+}
+
+// write lists the instance, and returns its node. It is awaited even if ctx ends, or it could be applied after the removal.
+func (g *registration) write(ctx context.Context, prevExist *bool) (*client.Node, error) {
+	awaited := context.WithoutCancel(ctx)
+	var r *client.Response
+	err := g.route.call(awaited, http.MethodPut, fmt.Sprint("?ttl=", coord.Seconds(g.ttl)), g.body())
+	if errors.Is(err, errNoRoute) {
+		r, err = g.client.Set(awaited, g.key, g.value, &client.SetOptions{TTL: g.ttl, PrevExist: prevExist})
+	}
+	g.written = g.written || err == nil || errors.Is(err, client.ErrOutcomeUnknown)
+	if err == nil && r == nil { // the route may have chosen another weight
+		r, err = g.client.Get(ctx, g.key, &client.GetOptions{Quorum: true})
+	}
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == client.ErrKeyNotFound {
+		return &client.Node{CreatedIndex: e.Index, ModifiedIndex: e.Index}, nil // the next renewal writes it again
+	}
+	if err != nil {
+		return nil, err
+	}
+	g.note(r)
+	return r.Node, nil
+}
+
+// body returns the instance for the route. It names empty tags and metadata too, to replace those of an earlier run.
+func (g *registration) body() map[string]any {
+	meta := map[string]string{}
+	maps.Copy(meta, g.attributes.Meta)
+	return map[string]any{"address": g.address, "weight": g.weight(), "tags": append([]string{}, g.attributes.Tags...), "meta": meta}
+}
+
+func (g *registration) weight() int { return *cmp.Or(g.attributes.Weight, new(service.DefaultWeight)) }
 
 // keep renews the key four times per TTL, and follows its changes after index.
 func (g *registration) keep(ctx context.Context, index uint64) error {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"iter"
 	"maps"
+	"net/http"
 	"net/url"
 	"path"
 	"reflect"
@@ -66,24 +67,34 @@ func (r Registry) Register(ctx context.Context, address string) error {
 
 // RegisterWith is Register with attributes. When somebody else changes them, as [Registry.SetWeight]
 // does, the change stays. It returns the last ones, so that the next registration can keep them.
+//
+// An instance that was drained and has expired comes back drained, and so does any on a drained host.
 func (r Registry) RegisterWith(ctx context.Context, address string, a Attributes) (Attributes, error) {
-	if err := v2key.CheckWrite(r.Dir); err != nil {
+	g, err := r.registration(address, a)
+	if err != nil {
 		return a, err
+	}
+	return g.finish(ctx, g.keepListed(ctx))
+}
+
+func (r Registry) registration(address string, a Attributes) (*registration, error) {
+	if err := v2key.CheckWrite(r.Dir); err != nil {
+		return nil, err
 	}
 	id := instanceID(address)
 	if id == "" {
-		return a, errors.New("an address is needed, such as 10.0.0.5:8080")
+		return nil, errors.New("an address is needed, such as 10.0.0.5:8080")
 	}
-	g := registration{client: r.Client, key: path.Join("/", r.Dir, id), ttl: cmp.Or(r.TTL, DefaultTTL), address: strings.TrimSpace(address), attributes: a}
+	g := &registration{
+		client: r.Client, route: r.route(id), key: path.Join("/", r.Dir, id),
+		ttl: cmp.Or(r.TTL, DefaultTTL), address: strings.TrimSpace(address), attributes: a,
+	}
 	if g.ttl < time.Second {
-		return a, fmt.Errorf("a TTL of %s is too short; the least is 1s", g.ttl)
+		return nil, fmt.Errorf("a TTL of %s is too short; the least is 1s", g.ttl)
 	}
-	in := service.Instance{Address: address, Weight: *cmp.Or(a.Weight, new(service.DefaultWeight)), Tags: a.Tags, Meta: a.Meta}
 	var err error
-	if g.value, err = in.Value(); err == nil {
-		err = g.run(ctx)
-	}
-	return g.attributes, err
+	g.value, err = service.Instance{Address: address, Weight: g.weight(), Tags: a.Tags, Meta: a.Meta}.Value()
+	return g, err
 }
 
 // instanceID returns the last element of the key of an address. It follows from the address, so a
@@ -92,20 +103,21 @@ func instanceID(address string) string { return strings.TrimLeft(url.PathEscape(
 
 // SetWeight changes the weight of the instances that have an address or ID, or returns
 // [ErrNotListed]. They stay listed meanwhile, and keep their other attributes and their TTL.
+//
+// An instance that is down gets the weight when it returns, and one on a drained host when that drain ends.
 func (r Registry) SetWeight(ctx context.Context, instance string, weight int) error {
-	patch, err := service.WeightPatch(weight)
-	if err != nil {
+	if _, err := service.WeightPatch(weight); err != nil {
 		return err
 	}
 	for {
-		_, err := retry(ctx, func() (struct{}, error) { return struct{}{}, r.tryPatch(ctx, instance, patch) })
+		_, err := retry(ctx, func() (struct{}, error) { return struct{}{}, r.trySetWeight(ctx, instance, weight) })
 		if !isGone(err) { // else a renewal or another change came between the read and the write
 			return err
 		}
 	}
 }
 
-func (r Registry) tryPatch(ctx context.Context, instance string, patch service.Change) error {
+func (r Registry) trySetWeight(ctx context.Context, instance string, weight int) error {
 	l, err := list(ctx, r.Client, r.Dir)
 	if err != nil {
 		return err
@@ -113,28 +125,66 @@ func (r Registry) tryPatch(ctx context.Context, instance string, patch service.C
 	if err := v2key.CheckWrite(r.Dir); err != nil {
 		return err
 	}
+	down, err := r.down(ctx)
+	if err != nil {
+		return err
+	}
 	result := fmt.Errorf("%w: %q in %s", ErrNotListed, instance, r.Dir)
+	matches := func(in service.Instance) bool { return in.Address == instance || in.ID == instance }
+	patch := func(id string) error {
+		return r.route(id).call(ctx, http.MethodPatch, "", map[string]int{"weight": weight})
+	}
 	for _, n := range l.Nodes {
 		in, err := service.Parse(path.Base(n.Key), n.Value)
-		if err != nil || in.Address != instance && in.ID != instance {
+		if err != nil || !matches(in) {
 			continue
 		}
-		value, err := patch.Apply(in.ID, n.Value)
-		if err != nil {
-			return err
+		if result = patch(in.ID); errors.Is(result, errNoRoute) {
+			result = r.writeWeight(ctx, n, weight)
 		}
-		if result = nil; value == n.Value {
+		if result != nil {
+			return result
+		}
+	}
+	for _, d := range down {
+		if !matches(d.Instance) {
 			continue
 		}
-		opts := &client.SetOptions{PrevIndex: n.Modified}
-		if n.Expires {
-			opts.TTL = time.Duration(max(n.TTL, 1)) * time.Second
-		}
-		if _, err := r.Client.Set(ctx, n.Key, value, opts); err != nil {
-			return err
+		if result = patch(d.ID); result != nil {
+			return result
 		}
 	}
 	return result
+}
+
+// down returns the instances that are down. A user who may not list the service sees none.
+func (r Registry) down(ctx context.Context) ([]service.Down, error) {
+	name, ok := servicelist.NameOf(client.CleanKey(r.Dir))
+	if !ok {
+		return nil, nil
+	}
+	l, err := servicelist.GetWithDown(ctx, r.Client, name)
+	if errors.Is(err, client.ErrUnauthorized) {
+		return nil, nil
+	}
+	if len(l.Services) == 0 {
+		return nil, err
+	}
+	return l.Services[0].Down, err
+}
+
+// writeWeight changes the key of an instance that has no route.
+func (r Registry) writeWeight(ctx context.Context, n coord.Node, weight int) error {
+	value, err := service.WithWeight(path.Base(n.Key), n.Value, weight)
+	if err != nil || value == n.Value {
+		return err
+	}
+	opts := &client.SetOptions{PrevIndex: n.Modified}
+	if n.Expires {
+		opts.TTL = time.Duration(max(n.TTL, 1)) * time.Second
+	}
+	_, err = r.Client.Set(ctx, n.Key, value, opts)
+	return err
 }
 
 // Addresses returns the addresses of the instances that are not draining, sorted.

@@ -144,10 +144,18 @@ func Shell(ctx context.Context, line string, timeout time.Duration, output io.Wr
 
 // ShellIn is Shell with exactly the variables in env.
 func ShellIn(ctx context.Context, env []string, line string, timeout time.Duration, output io.Writer) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("not finished after %s", timeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("%w after %s", ErrNotFinished, timeout))
 	defer cancel()
 	return checkHook(ctx, job{Argv: []string{"/bin/sh", "-c", line}, Env: env}, streams{out: output, err: output}, 0)
 }
+
+// ErrNotFinished matches the error of a shell command that has timed out.
+var ErrNotFinished = errors.New("not finished")
+
+// StatusError says how a shell command has ended, as in "exit status 1". It has nothing of the command or its output.
+type StatusError string
+
+func (e StatusError) Error() string { return string(e) }
 
 // checkHook is runHook with an error unless the command succeeds.
 func checkHook(ctx context.Context, j job, std streams, grace time.Duration) error {
@@ -160,9 +168,9 @@ func checkHook(ctx context.Context, j job, std streams, grace time.Duration) err
 	case err != nil:
 		return err
 	case r.Status.Signaled():
-		return fmt.Errorf("signal: %s", r.Status.Signal())
+		return StatusError(fmt.Sprint("signal: ", r.Status.Signal()))
 	}
-	return fmt.Errorf("exit status %d", r.Status.ExitStatus())
+	return StatusError(fmt.Sprint("exit status ", r.Status.ExitStatus()))
 }
 
 // runHook runs a command that reacts to an event. It may start a service, so daemons are never stopped.

@@ -6,10 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/http"
 	"os"
-	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -29,11 +28,9 @@ type instance struct {
 	registry recipe.Registry
 	address  string
 
-	attributes recipe.Attributes // from the flags, and then as they were last listed
+	attributes recipe.Attributes
 
-	check                       string
-	checkInterval, checkTimeout time.Duration
-	checkFailures               int
+	check check
 
 	stopDelay time.Duration
 }
@@ -72,39 +69,31 @@ func registerCommand(app *cli.App) *cobra.Command {
 		Short: "Register an instance of a service while it runs",
 		Long: `Register ADDRESS in the v2 directory /services/NAME while the command runs, or
 until interrupted. With --check, the address is listed only while the health check
-passes.
+passes. If the check or the command fails, "witanctl services NAME" shows the
+instance as down, with the exit status, the HTTP status or the kind of error.
 
 When interrupted, witanctl first removes the address and then stops the command.
 Use --stop-delay to give load balancers time to notice the removal. Send the
 signal only to witanctl (KillMode=mixed in systemd), because otherwise the command
 receives it without that delay.
 
-A weight that you set with "witanctl weight" applies until register exits. If the
-instance's name or address cannot be represented in DNS, register warns on
-standard error and continues. See docs/services.md for the format of the key and
-how to look up services.`,
+A weight that you set with "witanctl weight" applies until register exits. Weight 0
+also outlasts a crash. If the instance's name or address cannot be represented in
+DNS, register warns on standard error and continues. See docs/services.md for the
+format of the key and how to look up services.`,
 		Example: `  witanctl register web 10.0.0.5:8080 --check http://localhost:8080/health -- ./web
   witanctl register db 10.0.0.6:5432 --check pg_isready
   witanctl register web 10.0.0.7:8080 --weight 3 --tag canary --meta version=1.4`,
 		Args: nameAnd(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if in.checkInterval <= 0 || in.checkTimeout <= 0 {
-				return cli.Usagef("--check-interval and --check-timeout must be above 0")
-			}
-			if in.checkFailures < 1 {
-				return cli.Usagef("--check-failures must be at least 1")
-			}
-			if in.checkFailures > 1 && in.check == "" {
-				return cli.Usagef("--check-failures needs --check")
+			if err := in.check.validate(); err != nil {
+				return err
 			}
 			if in.stopDelay < 0 {
 				return cli.Usagef("--stop-delay must not be negative")
 			}
 			if in.stopDelay > 0 && !in.command.Given() {
 				return cli.Usagef("--stop-delay needs a command after --")
-			}
-			if scheme, _, _ := strings.Cut(in.check, "://"); !slices.Contains([]string{"", "tcp", "http", "https"}, scheme) && child.Supported() != nil {
-				return fmt.Errorf("--check: %w", child.Supported())
 			}
 			var err error
 			if in.attributes, err = given.attributes(args[1]); err != nil {
@@ -124,10 +113,7 @@ how to look up services.`,
 	in.command.Bind(cmd)
 	given.bind(cmd)
 	cmd.Flags().Var(&ttl, "ttl", "time after which the registration of a dead instance expires")
-	cmd.Flags().StringVar(&in.check, "check", "", "health check: an http(s):// URL, tcp://HOST:PORT or a shell command")
-	cmd.Flags().DurationVar(&in.checkInterval, "check-interval", 2*time.Second, "time between health checks")
-	cmd.Flags().DurationVar(&in.checkTimeout, "check-timeout", 5*time.Second, "timeout for each health check")
-	cmd.Flags().IntVar(&in.checkFailures, "check-failures", 1, "remove the address after this many consecutive failed checks")
+	in.check.bind(cmd)
 	cmd.Flags().DurationVar(&in.stopDelay, "stop-delay", 0, "time between removing the address and stopping the command")
 	return cmd
 }
@@ -180,11 +166,8 @@ func (in *instance) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	alive, cancel := context.WithCancel(ctx)
-	go func() {
-		<-p.Done()
-		cancel()
-	}()
+	alive, cancel := context.WithCancelCause(ctx)
+	go func() { cancel(commandFailure(p.Wait())) }()
 	if err = in.keepListed(alive); err != nil {
 		p.Stop(in.command.KillTimeout)
 	} else if in.stopDelay > 0 && ctx.Err() != nil {
@@ -198,86 +181,27 @@ func (in *instance) run(ctx context.Context) error {
 	return cmp.Or(err, p.Wait())
 }
 
-// keepListed registers the address whenever it is healthy, until ctx ends.
+// commandFailure returns a *recipe.Failure for the result of a command that has failed, and else nil.
+func commandFailure(result error) error {
+	if result == nil {
+		return nil
+	}
+	return &recipe.Failure{Reason: fmt.Sprint("command failed: exit status ", cli.ExitCode(result))}
+}
+
+// keepListed registers the address whenever it is healthy, until ctx ends. If the cause of that is a
+// *recipe.Failure, the instance stays visible as down.
 func (in *instance) keepListed(ctx context.Context) error {
-	if in.check == "" {
-		return in.register(ctx)
+	if in.check.target == "" {
+		_, err := in.registry.RegisterWith(ctx, in.address, in.attributes)
+		return err
 	}
-	for failure := in.probe(ctx); ctx.Err() == nil; {
-		if failure != nil {
-			in.app.Warnf("%s is not listed, its check fails: %v", in.address, failure)
-			failure = in.awaitPass(ctx)
-			continue
-		}
-		in.app.Warnf("%s passes its check", in.address)
-		healthy, cancel := context.WithCancelCause(ctx)
-		go func() { cancel(in.awaitFailures(healthy)) }()
-		err := in.register(healthy)
-		cancel(nil)
-		if err != nil {
-			return err
-		}
-		failure = context.Cause(healthy)
-	}
-	return nil
-}
-
-// register keeps the address listed until ctx ends. An instance that was drained and then failed
-// its check comes back drained.
-func (in *instance) register(ctx context.Context) (err error) {
-	in.attributes, err = in.registry.RegisterWith(ctx, in.address, in.attributes)
+	ctx, cancel := context.WithCancel(ctx)
+	var checking sync.WaitGroup
+	defer checking.Wait()
+	defer cancel()
+	results := make(chan *recipe.Failure)
+	checking.Go(func() { in.check.repeat(ctx, in.app, in.address, results) })
+	_, err := in.registry.RegisterChecked(ctx, in.address, in.attributes, results)
 	return err
-}
-
-// awaitPass repeats the check until it passes. It fails only when ctx ends.
-func (in *instance) awaitPass(ctx context.Context) error {
-	for cli.Sleep(ctx, in.checkInterval) {
-		if in.probe(ctx) == nil {
-			return nil
-		}
-	}
-	return ctx.Err()
-}
-
-// awaitFailures repeats the check until it has failed --check-failures times in a row, and returns the last failure.
-func (in *instance) awaitFailures(ctx context.Context) error {
-	for failures := 0; cli.Sleep(ctx, in.checkInterval); {
-		if err := in.probe(ctx); err == nil {
-			failures = 0
-		} else if failures++; failures == in.checkFailures {
-			return err
-		}
-	}
-	return ctx.Err()
-}
-
-func (in *instance) probe(ctx context.Context) error {
-	switch scheme, address, _ := strings.Cut(in.check, "://"); scheme {
-	case "tcp":
-		conn, err := (&net.Dialer{Timeout: in.checkTimeout}).DialContext(ctx, "tcp", address)
-		if err != nil {
-			return err
-		}
-		return conn.Close()
-	case "http", "https":
-		return in.probeHTTP(ctx)
-	}
-	return child.Shell(ctx, in.check, in.checkTimeout, nil)
-}
-
-// probeHTTP uses a new connection and no proxy, so that it tests the instance itself.
-func (in *instance) probeHTTP(ctx context.Context) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, in.check, nil)
-	if err != nil {
-		return err
-	}
-	resp, err := (&http.Client{Timeout: in.checkTimeout, Transport: &http.Transport{DisableKeepAlives: true}}).Do(req)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	if resp.StatusCode >= http.StatusMultipleChoices {
-		return fmt.Errorf("status %s", resp.Status)
-	}
-	return nil
 }
