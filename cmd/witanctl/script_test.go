@@ -52,10 +52,12 @@ func TestOpenGuest(t *testing.T) {
 	runScripts(t, "openguest", "--bcrypt-cost", "4", "--auth-guest", "all")
 }
 
+func TestPasswordRotation(t *testing.T) { runScripts(t, "rotation", "--bcrypt-cost", "4") }
+
 func TestV3Users(t *testing.T) { runScripts(t, "v3users", "--bcrypt-cost", "4") }
 
 // runScripts runs the scripts in testdata that match a pattern. They run in parallel and in any order, so each
-// gets a new member with these flags, whose audit log is the file audit. $DEAD is an address at which
+// gets a new member with these flags, whose audit log is the file audit. $DEAD and $DEAD_PEER are addresses at which
 // nothing listens, and $WITAN and $WITANCTL are the real binaries.
 func runScripts(t *testing.T, pattern string, flags ...string) {
 	t.Parallel()
@@ -70,6 +72,7 @@ func runScripts(t *testing.T, pattern string, flags ...string) {
 		env.Setenv("WITANCTL", witanctl)
 		env.Setenv("WITAN", witan)
 		env.Setenv("DEAD", witantest.FreeAddr(script))
+		env.Setenv("DEAD_PEER", witantest.FreeAddr(script))
 		return nil
 	}
 	testscript.Run(t, params)

@@ -71,8 +71,10 @@ http {
   access_log off;
   client_body_temp_path temp; proxy_temp_path temp; fastcgi_temp_path temp; uwsgi_temp_path temp; scgi_temp_path temp;
   upstream web {
-    {{- range service "web"}}
+    {{- range serviceOrLast "web"}}
     server {{.HostPort}} {{if .Weight}}weight={{.Weight}}{{else}}down{{end}};
+    {{- else}}
+    server 127.0.0.1:1 down;
     {{- end}}
   }
   server {

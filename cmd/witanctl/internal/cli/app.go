@@ -26,7 +26,8 @@ type App struct {
 	TotalTimeout time.Duration // 0 for none
 	Hex          bool
 
-	running *cobra.Command
+	running      *cobra.Command
+	keepsRunning bool // see KeepRunning
 
 	etcdctlV3         bool   // the command is one of etcdctl v3
 	usageHint         string // follows a mistake in the command line

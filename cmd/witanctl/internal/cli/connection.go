@@ -72,6 +72,7 @@ func (c Connection) BulkTimeout() time.Duration { return max(c.Timeout, bulkTime
 // RetryingClient is Client for commands that repeat failed requests. It warns
 // of the failures, so that an outage does not look like a busy lock.
 func (a *App) RetryingClient(ctx context.Context) (*client.Client, error) {
+	a.KeepRunning()
 	config, err := a.Connection.Config(ctx, a)
 	if err != nil {
 		return nil, err
@@ -87,6 +88,11 @@ func (a *App) RetryingClient(ctx context.Context) (*client.Client, error) {
 		}
 	}
 	return client.New(config)
+}
+
+// PatientClient is RetryingClient for a command that keeps running, and so waits for members that cannot be reached.
+func (a *App) PatientClient(ctx context.Context) (*client.Client, error) {
+	return AwaitMembers(ctx, a, a.RetryingClient)
 }
 
 // Do connects, and calls do with a context that ends after --total-timeout.
@@ -134,6 +140,9 @@ func (c Connection) Config(ctx context.Context, app *App) (config client.Config,
 		config.Endpoints[i] = unbracketIPv4(endpoint)
 	}
 	config.Timeout, config.Transport = c.Timeout, c.transport(app, config.TLS)
+	if c.followsPasswordFile() {
+		config.Transport = passwordTransport{config.Transport, &passwordFile{app: app, name: c.PasswordFile, password: config.Password}}
+	}
 	config.AllowStale = c.AllowStale || app.IsEtcdctl() // etcd serves reads of any age
 	config.Endpoints, err = c.sync(ctx, app, config)
 	if err == nil {

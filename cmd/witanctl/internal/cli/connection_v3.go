@@ -132,6 +132,10 @@ func (d *V3Dialer) Dial(ctx context.Context, endpoints ...string) (*clientv3.Cli
 		}, d.explainRepeats(len(endpoints)), skipLeaderless(len(endpoints))),
 		grpc.WithChainStreamInterceptor(ProbeWatches(d.app.Warnf)),
 	}
+	if config.Username != "" && d.connection.followsPasswordFile() {
+		file := &passwordFile{app: d.app, name: d.connection.PasswordFile, password: config.Password}
+		config.DialOptions = append(config.DialOptions, grpc.WithChainUnaryInterceptor(file.interceptLogin))
+	}
 	if config.TLS != nil && config.TLS.ServerName != "" {
 		// gRPC ignores ServerName, and would check the certificate against the host that DNS has named.
 		config.DialOptions = append(config.DialOptions, grpc.WithAuthority(config.TLS.ServerName))
@@ -214,7 +218,7 @@ func (d *V3Dialer) await(ctx context.Context, conn *grpc.ClientConn, endpoints [
 		case failed:
 			return d.diagnose(ctx, endpoints)
 		default:
-			return fmt.Errorf("no answer from %s within %v; check --endpoints, or try a longer --dial-timeout", strings.Join(endpoints, ", "), timeout)
+			return notServingError{fmt.Errorf("no answer from %s within %v; check --endpoints, or try a longer --dial-timeout", strings.Join(endpoints, ", "), timeout)}
 		}
 	}
 }
@@ -228,9 +232,9 @@ func (d *V3Dialer) diagnose(ctx context.Context, endpoints []string) error {
 		if err != nil {
 			err = unreachableError{err}
 		} else {
-			err = fmt.Errorf("%s speaks no gRPC, and answers HTTP with %d %.100q; check that it is a client URL, and http or https. "+
+			err = notServingError{fmt.Errorf("%s speaks no gRPC, and answers HTTP with %d %.100q; check that it is a client URL, and http or https. "+
 				"A server that is out of memory also closes gRPC connections, which 'witanctl doctor' would report",
-				endpoint, response.Status, strings.TrimSpace(string(response.Body)))
+				endpoint, response.Status, strings.TrimSpace(string(response.Body)))}
 		}
 		errs = append(errs, err)
 	}

@@ -22,8 +22,8 @@ func (c Connection) credentials(ctx context.Context, app *App) (user, password s
 		return user, password, nil
 	}
 	if c.PasswordFile != "" {
-		text, err := ReadTextFile(c.PasswordFile)
-		return user, strings.TrimRight(text, "\r\n"), err
+		password, err = readPassword(c.PasswordFile)
+		return user, password, err
 	}
 	if _, password = lookupEnv("password"); password == "" {
 		password, err = app.AskPassword(ctx, "Password: ")
@@ -110,7 +110,7 @@ func (c *Connection) RememberPassword(ctx context.Context, app *App) error {
 		return nil
 	}
 	user, password, err := c.credentials(ctx, app)
-	if err == nil && password != "" {
+	if err == nil && password != "" && !c.followsPasswordFile() {
 		c.Username, c.Password = user, password
 	}
 	return err

@@ -70,9 +70,9 @@ func (f *delayFlag) Set(text string) (err error) {
 
 // printEach connects, and prints a sequence until it fails or the user interrupts it.
 func printEach[T any](ctx context.Context, app *cli.App, show func(T) error, watch func(*client.Client) iter.Seq2[T, error]) error {
-	c, err := app.RetryingClient(ctx)
+	c, err := app.PatientClient(ctx)
 	if err != nil {
-		return err
+		return cli.UnlessInterrupted(ctx, err)
 	}
 	for item, err := range watch(c) {
 		if err == nil {

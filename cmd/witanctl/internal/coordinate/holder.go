@@ -35,6 +35,8 @@ type holder struct {
 	wait    time.Duration
 
 	cooldown cooldown // only lock has it
+	// awaitsMembers is set for elect and queue pop, which services run. lock is often run by cron, whose jobs would pile up.
+	awaitsMembers bool
 }
 
 func (h *holder) bind(cmd *cobra.Command, ttl time.Duration) {
@@ -42,6 +44,15 @@ func (h *holder) bind(cmd *cobra.Command, ttl time.Duration) {
 	h.ttl.Duration = ttl
 	cmd.Flags().Var(&h.ttl, "ttl", "time after which a dead holder is replaced")
 	cmd.Flags().DurationVar(&h.wait, "wait", 0, "give up after this time and exit with status 75; 0 tries once (default: no limit)")
+}
+
+// connect calls dial, again and again if the command waits for members and --wait sets no limit.
+func connect[T any](cmd *cobra.Command, h *holder, dial func(context.Context) (T, error)) (T, error) {
+	h.app.KeepRunning()
+	if h.awaitsMembers && !cmd.Flags().Changed("wait") {
+		return cli.AwaitMembers(cmd.Context(), h.app, dial)
+	}
+	return dial(cmd.Context())
 }
 
 // acquire calls block for as long as --wait allows, or try if that is 0.

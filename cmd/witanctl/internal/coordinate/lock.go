@@ -58,7 +58,7 @@ applies.
 // lock holds a lock, or the leadership of an election, which has the same keys.
 func (h *holder) lock(cmd *cobra.Command, dir, value string, limit int) error {
 	ctx := cmd.Context()
-	c, err := h.app.RetryingClient(ctx)
+	c, err := connect(cmd, h, h.app.RetryingClient)
 	if err != nil {
 		return err
 	}
@@ -84,7 +84,7 @@ func (h *holder) lock(cmd *cobra.Command, dir, value string, limit int) error {
 }
 
 func electCommand(app *cli.App) *cobra.Command {
-	h := &holder{app: app}
+	h := &holder{app: app, awaitsMembers: true}
 	var watch bool
 	cmd := &cobra.Command{
 		Use:   "elect NAME [VALUE [-- COMMAND [ARG...]]]",

@@ -67,7 +67,7 @@ It records the start in the key NAME.cooldown, which you must be allowed to use.
 			if limit > 1 {
 				return cli.Usagef("a lock of v3 has one holder; --limit works on v2 only: witanctl --api 2 lock --limit %d %s", limit, cli.ShellQuote(args[0]))
 			}
-			return h.withV3Client(cmd.Context(), func(c *clientv3.Client) error { return h.v3Lock(cmd, c, args[0], passStdin) })
+			return h.withV3Client(cmd, func(c *clientv3.Client) error { return h.v3Lock(cmd, c, args[0], passStdin) })
 		},
 	}
 	h.bind(cmd, v3LockTTL)
@@ -78,13 +78,13 @@ It records the start in the key NAME.cooldown, which you must be allowed to use.
 	return cmd
 }
 
-func (h *holder) withV3Client(ctx context.Context, do func(*clientv3.Client) error) error {
+func (h *holder) withV3Client(cmd *cobra.Command, do func(*clientv3.Client) error) error {
 	if !h.command.Given() {
 		if err := output.Reject(h.app, cli.FormatTable); err != nil {
 			return err
 		}
 	}
-	c, err := h.app.V3Client(ctx)
+	c, err := connect(cmd, h, h.app.V3Client)
 	if err != nil {
 		return err
 	}
@@ -174,7 +174,7 @@ func (h *holder) hold(ctx context.Context, s *v3Lease) error {
 }
 
 func v3ElectCommand(app *cli.App) *cobra.Command {
-	h := &holder{app: app}
+	h := &holder{app: app, awaitsMembers: true}
 	var listen bool
 	cmd := &cobra.Command{
 		Use:   "elect NAME {PROPOSAL [-- COMMAND [ARG...]] | --listen}",
@@ -202,7 +202,7 @@ with status 76.`,
 			if listen != (len(args) == 1) {
 				return cli.BadArgsf("give either a proposal or --listen")
 			}
-			return h.withV3Client(cmd.Context(), func(c *clientv3.Client) error {
+			return h.withV3Client(cmd, func(c *clientv3.Client) error {
 				if listen {
 					defer otherapi.Meanwhile(cmd.Context(), app, otherapi.Election(args[0], true))()
 					if err := h.observe(cmd.Context(), c, args[0]); cmd.Context().Err() == nil {
@@ -252,6 +252,9 @@ func (h *holder) observe(ctx context.Context, c *clientv3.Client, name string) e
 		if err := output.Print(ctx, h.app, output.Range((*pb.RangeResponse)(leader))); err != nil {
 			return err
 		}
+	}
+	if h.app.CanResumeWatch(ctx, c, name+"/", clientv3.WithPrefix()) {
+		return h.observe(ctx, c, name)
 	}
 	if ctx.Err() != nil {
 		return nil

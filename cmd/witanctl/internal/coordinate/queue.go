@@ -101,7 +101,7 @@ func warnOfList(ctx context.Context, app *cli.App, c *client.Client, dir string)
 }
 
 func popCommand(app *cli.App) *cobra.Command {
-	h := &holder{app: app}
+	h := &holder{app: app, awaitsMembers: true}
 	var maxTries, count countFlag
 	var also []string
 	var retryDelay delayFlag
@@ -132,7 +132,7 @@ number of the current try, from 1 to N, in WITAN_JOB_TRY.`,
 			if count > 0 && h.command.Given() {
 				return cli.Usagef("--count cannot be used with a command, which takes one job")
 			}
-			c, err := app.RetryingClient(cmd.Context())
+			c, err := connect(cmd, h, app.RetryingClient)
 			if err != nil {
 				return err
 			}

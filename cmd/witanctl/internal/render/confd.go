@@ -6,17 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"net"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/BurntSushi/toml"
-
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/configfile"
 )
 
 // confdSettings is confd.toml, without the fields of other backends.
@@ -65,7 +62,7 @@ func decodeConfdFile(name string, into any, warnf warnFunc) error {
 	if err != nil {
 		return err
 	}
-	unknown, err := decodeTOML(source, into)
+	unknown, err := configfile.DecodeTOML(source, into)
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
@@ -73,34 +70,6 @@ func decodeConfdFile(name string, into any, warnf warnFunc) error {
 		warnf("%s: the unknown field %s is ignored", name, field)
 	}
 	return nil
-}
-
-// decodeTOML returns the fields that into does not have.
-func decodeTOML(source string, into any) (unknown []toml.Key, _ error) {
-	if err := treefile.CheckTOMLDepth(source); err != nil {
-		return nil, err
-	}
-	meta, err := toml.Decode(source, into)
-	if at, ok := errors.AsType[toml.ParseError](err); ok {
-		at.Message = treefile.RedactTOML(at.Message)
-		return nil, at
-	}
-	if err != nil {
-		return nil, err
-	}
-	// The decoder matches fields in any case, and would keep one of the two at random.
-	spelling := make(map[string]string)
-	for _, key := range meta.Keys() {
-		if meta.Type(key...) == "ArrayHash" {
-			maps.DeleteFunc(spelling, func(_, other string) bool { return strings.HasPrefix(other, key.String()+".") })
-		}
-		name := key.String()
-		if other, seen := spelling[strings.ToLower(name)]; seen && other != name {
-			return nil, fmt.Errorf("%s and %s are the same field; remove one", other, name)
-		}
-		spelling[strings.ToLower(name)] = name
-	}
-	return meta.Undecoded(), nil
 }
 
 // resources reads the files below conf.d.

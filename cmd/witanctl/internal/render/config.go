@@ -1,16 +1,13 @@
 package render
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"path/filepath"
 	"strings"
 
-	"go.yaml.in/yaml/v4"
-
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/configfile"
 )
 
 // config is the file of --config, or one document of it.
@@ -35,29 +32,12 @@ func loadConfig(name string) ([]resource, error) {
 }
 
 func parseConfig(source, extension string) (all []resource, _ error) {
-	switch extension {
-	case ".toml":
-		var c config
-		unknown, err := decodeTOML(source, &c)
-		if len(unknown) > 0 {
-			err = fmt.Errorf("unknown field %s; use [[templates]] with confd's fields, or --confdir for confd's files", unknown[0])
-		}
-		return c.Templates, err
-	case ".json": // YAML would take a comment for a part of the next value
-		if e, invalid := errors.AsType[*json.SyntaxError](json.Unmarshal([]byte(source), new(any))); invalid {
-			return nil, fmt.Errorf("line %d: %w", 1+strings.Count(source[:max(e.Offset-1, 0)], "\n"), e)
-		}
-		source = strings.ReplaceAll(source, "\n\t", "\n ") // YAML allows no tab at the start of a line
+	documents, err := configfile.Decode[config](source, extension)
+	if errors.Is(err, configfile.ErrUnknownField) {
+		err = fmt.Errorf("%w; use [[templates]] with confd's fields, or --confdir for confd's files", err)
 	}
-	decoder := yaml.NewDecoder(strings.NewReader(source))
-	decoder.KnownFields(true)
-	for {
-		var c config
-		if err := decoder.Decode(&c); errors.Is(err, io.EOF) {
-			return all, nil
-		} else if err != nil {
-			return nil, err
-		}
+	for _, c := range documents {
 		all = append(all, c.Templates...)
 	}
+	return all, err
 }

@@ -110,6 +110,9 @@ cluster.`,
 }
 
 func (e *envRun) run(ctx context.Context) error {
+	if e.command.Given() && !e.once {
+		e.app.KeepRunning()
+	}
 	if err := e.app.RememberPassword(ctx); err != nil { // the command may own the terminal when the cluster is back
 		return err
 	}

@@ -1,6 +1,7 @@
 package render
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path"
@@ -20,11 +21,12 @@ type keySet struct {
 	lists lists  // whose items are returned in the order of their indexes
 
 	published *publishedFuncs // may be nil
+	lastPools pools
 }
 
 // keyFuncs returns the template functions that read keys. Without orderLists all results are in the order of text.
-func keyFuncs(values map[string]string, orderLists bool, published *publishedFuncs) template.FuncMap {
-	s := keySet{published: published}
+func keyFuncs(values map[string]string, orderLists bool, published *publishedFuncs, lastPools pools) template.FuncMap {
+	s := keySet{published: published, lastPools: lastPools}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		s.pairs = append(s.pairs, pair{key, values[key]})
 	}
@@ -42,6 +44,10 @@ func keyFuncs(values map[string]string, orderLists bool, published *publishedFun
 		"lsdir":     s.lsdir,
 		"service":   s.service,
 		"services":  s.services,
+
+		"serviceOrLast": s.serviceOrLast,
+		"key":           func(key string) (string, error) { return s.getv(key) },
+		"keyOrDefault":  s.keyOrDefault,
 	}
 }
 
@@ -86,6 +92,12 @@ func (s keySet) getv(key string, fallback ...string) (string, error) {
 		return fallback[0], nil
 	}
 	return p.Value, err
+}
+
+// keyOrDefault also replaces an empty value, as consul-template does.
+func (s keySet) keyOrDefault(key, fallback string) string {
+	p, _ := s.get(key) // a missing key has no value
+	return cmp.Or(p.Value, fallback)
 }
 
 func (s keySet) gets(pattern string) ([]pair, error) {

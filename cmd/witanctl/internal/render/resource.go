@@ -30,6 +30,7 @@ type resource struct {
 	confd bool // it is from confd's directory, and gets confd's behavior where that differs
 
 	published *publishedFuncs // for one rendering; may be nil
+	lastPools pools           // shared by all renderings
 }
 
 // pongoCall matches a call of a key function in remco's syntax, which a Go template would copy to the file or reject obscurely.
@@ -44,7 +45,8 @@ func (r resource) parse(ctx context.Context, values map[string]string) (*templat
 	if err != nil {
 		return nil, err
 	}
-	t, err := template.New(filepath.Base(r.Src)).Funcs(generalFuncs()).Funcs(dnsFuncs(ctx)).Funcs(keyFuncs(values, !r.confd, r.published)).Parse(source)
+	keys := keyFuncs(values, !r.confd, r.published, r.lastPools)
+	t, err := template.New(filepath.Base(r.Src)).Funcs(generalFuncs()).Funcs(dnsFuncs(ctx)).Funcs(keys).Parse(source)
 	if call := pongoCall.FindString(source); call != "" && (err != nil || !strings.Contains(source, "{{")) {
 		return nil, fmt.Errorf("%s: %q is remco's syntax; docs/templates.md says how to convert it", r.Src, call)
 	}

@@ -1,6 +1,7 @@
 package render
 
 import (
+	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -34,6 +35,23 @@ func (s keySet) service(name string, tags ...string) (_ []service.Instance, err 
 		}
 	}
 	return instances, err
+}
+
+// pools has the last result of service that was not empty, by its arguments.
+type pools map[string][]service.Instance
+
+// serviceOrLast is service, but while that is empty, it returns the last instances that this process has seen. A load
+// balancer then keeps the pool of a service whose registrations have lapsed, and still gets the changes of other services.
+func (s keySet) serviceOrLast(name string, tags ...string) ([]service.Instance, error) {
+	instances, err := s.service(name, tags...)
+	if err != nil {
+		return nil, err
+	}
+	arguments := fmt.Sprintf("%q %q", name, tags)
+	if len(instances) > 0 {
+		s.lastPools[arguments] = instances
+	}
+	return s.lastPools[arguments], nil
 }
 
 // services returns the sorted names for which service returns an instance. Like a host, such a name has no character

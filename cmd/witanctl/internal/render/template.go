@@ -97,7 +97,10 @@ func (t *templateRun) run(ctx context.Context, flags *pflag.FlagSet, args []stri
 		return err
 	}
 	t.client = lazyClient(ctx, t.app)
-	space, err := kvclient.Open(ctx, t.app)
+	space, err := t.connect(ctx, resources[0])
+	if err != nil && !t.once && !t.dryRun {
+		return cli.UnlessInterrupted(ctx, err)
+	}
 	if err != nil {
 		return err
 	}
@@ -128,6 +131,26 @@ func (t *templateRun) run(ctx context.Context, flags *pflag.FlagSet, args []stri
 	}
 	running.Wait()
 	return nil
+}
+
+// connect waits for the members, unless it renders only once. It then reads the keys of a template, because
+// followers retry every failure, and a password that is wrong from the start must end the command.
+func (t *templateRun) connect(ctx context.Context, r resource) (kvclient.Client, error) {
+	open := func(ctx context.Context) (kvclient.Client, error) { return kvclient.Open(ctx, t.app) }
+	if t.once || t.dryRun {
+		return open(ctx)
+	}
+	space, err := cli.AwaitMembers(ctx, t.app, open)
+	if err != nil || t.app.Connection.Username == "" {
+		return space, err
+	}
+	ctx, cancel := t.app.Bounded(ctx)
+	defer cancel()
+	if _, err := newSource(space, t.app.Warnf, r.Prefix, r.Keys...).readAt(ctx, 0); cli.IsLoginRefused(err) {
+		_ = space.Close()
+		return nil, err
+	}
+	return space, nil
 }
 
 func (t *templateRun) sourceOf(space kvclient.Client, r resource) *source {
@@ -187,6 +210,7 @@ func (t *templateRun) prepare(ctx context.Context, resources []resource) error {
 	for i := range resources {
 		r := &resources[i]
 		r.Prefix = cmp.Or(t.given.Prefix, r.Prefix)
+		r.lastPools = pools{}
 		if len(r.Keys) == 0 {
 			r.Keys = []string{""}
 		}

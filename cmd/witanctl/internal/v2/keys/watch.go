@@ -85,6 +85,7 @@ func (w *watcher) changes(ctx context.Context, key string) iter.Seq2[*client.Res
 }
 
 func (w *watcher) run(ctx context.Context, key string, yield func(*client.Response, error) bool) error {
+	w.app.KeepRunning()
 	c, err := w.app.Client(ctx)
 	if err != nil {
 		return err

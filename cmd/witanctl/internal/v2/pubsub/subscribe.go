@@ -101,9 +101,13 @@ func (s *subscriber) prepare(cmd *cobra.Command) (err error) {
 // run delivers until --count is reached or the user interrupts it. After the loss of its name, it
 // subscribes again.
 func (s *subscriber) run(ctx context.Context) error {
-	c, err := s.app.RetryingClient(ctx)
+	connect := s.app.PatientClient
+	if s.count > 0 {
+		connect = s.app.RetryingClient
+	}
+	c, err := connect(ctx)
 	if err != nil {
-		return err
+		return cli.UnlessInterrupted(ctx, err)
 	}
 	for {
 		sub, err := s.subscribe(ctx, newTopic(c, s.topic))

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/child"
@@ -62,6 +63,7 @@ command fails, the watch stops.`,
 			if err != nil {
 				return err
 			}
+			app.KeepRunning()
 			c, err := app.V3Client(cmd.Context())
 			if err != nil {
 				return err
@@ -146,11 +148,13 @@ func (w *watcher) start(ctx context.Context, r *watchRequest) clientv3.WatchChan
 // follow prints a watch and runs its command. It returns nil when ctx ends.
 func (w *watcher) follow(ctx context.Context, r *watchRequest, messages clientv3.WatchChan) error {
 	reason := ""
+	resumed := *r
 	var created int64 // until its first event, clientv3 resumes a watch at this revision instead of after it
 	for message := range messages {
 		if message.Created && message.Err() == nil {
 			if now := message.Header.GetRevision(); r.from.Number == 0 {
 				created = now
+				resumed.from.Number = now + 1
 			} else if r.from.Number > now+1 {
 				w.app.Warnf("Waiting for revision %d, but the member is only at %d. If the cluster was replaced, omit --rev.", r.from.Number, now)
 			}
@@ -165,6 +169,9 @@ func (w *watcher) follow(ctx context.Context, r *watchRequest, messages clientv3
 				continue
 			}
 		}
+		if n := len(message.Events); n > 0 {
+			resumed.from.Number = message.Events[n-1].Kv.ModRevision + 1
+		}
 		if err := message.Err(); err != nil {
 			reason = cli.Message(err)
 		}
@@ -178,6 +185,9 @@ func (w *watcher) follow(ctx context.Context, r *watchRequest, messages clientv3
 		if err != nil && ctx.Err() == nil {
 			return err
 		}
+	}
+	if reason == rpctypes.ErrInvalidAuthToken.Error() && w.app.CanResumeWatch(ctx, w.client, r.key, clientv3.WithRange(r.end)) {
+		return w.follow(ctx, &resumed, w.start(ctx, &resumed))
 	}
 	if ctx.Err() != nil {
 		return nil

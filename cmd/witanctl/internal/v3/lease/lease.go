@@ -170,6 +170,7 @@ func (l *commands) keepAlive(cmd *cobra.Command, id clientv3.LeaseID) error {
 		return err
 	}
 	ctx := cmd.Context()
+	l.app.KeepRunning()
 	c, err := l.app.V3Client(ctx)
 	if err != nil {
 		return err
