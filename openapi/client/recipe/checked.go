@@ -15,6 +15,10 @@ import (
 // downReportInterval is the time between two reports of an instance that stays down. Its record lasts for a day.
 const downReportInterval = time.Hour
 
+// ErrHandedOver, as the cause of a registration's context, leaves the instance as it is, because another
+// registration of the same address follows at once.
+var ErrHandedOver = errors.New("the registration is handed over")
+
 // Failure says why an instance is down. Everybody who may read the service can read it.
 type Failure struct {
 	Reason string // one line of up to 256 bytes, such as "HTTP status 503"; keep URLs and other secrets out of it

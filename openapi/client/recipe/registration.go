@@ -70,6 +70,9 @@ func (g *registration) takeOver(ctx context.Context) (*client.Node, error) {
 
 // finish removes the instance, or marks it as down if a Failure has ended ctx. It returns the last attributes and err.
 func (g *registration) finish(ctx context.Context, err error) (Attributes, error) {
+	if errors.Is(context.Cause(ctx), ErrHandedOver) {
+		return g.attributes, err
+	}
 	failure, failed := errors.AsType[*Failure](context.Cause(ctx))
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), min(g.ttl, cleanupTimeout))
 	defer cancel()
