@@ -3,6 +3,7 @@ package coordinate
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -17,8 +18,15 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/child"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/pemfile"
 	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/openapi/client/recipe"
+)
+
+// The defaults of a check.
+const (
+	defaultCheckInterval = 2 * time.Second
+	defaultCheckTimeout  = 5 * time.Second
 )
 
 // check is the health check of an instance.
@@ -27,14 +35,20 @@ type check struct {
 	interval, timeout time.Duration
 	failures          int // in a row, after which a listed instance is down
 	storeOutput       bool
+
+	caFile     string
+	skipVerify bool
+	roots      *x509.CertPool // of caFile; see loadRoots
 }
 
 func (c *check) bind(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&c.target, "check", "", "health check: an http(s):// URL, tcp://HOST:PORT or a shell command")
-	cmd.Flags().DurationVar(&c.interval, "check-interval", 2*time.Second, "time between health checks")
-	cmd.Flags().DurationVar(&c.timeout, "check-timeout", 5*time.Second, "timeout for each health check")
+	cmd.Flags().DurationVar(&c.interval, "check-interval", defaultCheckInterval, "time between health checks")
+	cmd.Flags().DurationVar(&c.timeout, "check-timeout", defaultCheckTimeout, "timeout for each health check")
 	cmd.Flags().IntVar(&c.failures, "check-failures", 1, "remove the address after this many consecutive failed checks")
 	cmd.Flags().BoolVar(&c.storeOutput, "check-store-output", false, "store the output of a failed check, where everybody who may read the service sees it")
+	cmd.Flags().StringVar(&c.caFile, "check-ca-file", "", "verify the certificate of an https:// check with the CAs in this `file`")
+	cmd.Flags().BoolVar(&c.skipVerify, "check-skip-verify", false, "do not verify the certificate of an https:// check")
 }
 
 func (c *check) validate() error {
@@ -47,10 +61,34 @@ func (c *check) validate() error {
 		return cli.Usagef("--check-failures needs --check")
 	case c.storeOutput && c.target == "":
 		return cli.Usagef("--check-store-output needs --check")
+	case c.caFile != "" && c.skipVerify:
+		return cli.Usagef("give either --check-ca-file or --check-skip-verify")
+	case (c.caFile != "" || c.skipVerify) && !strings.HasPrefix(c.scheme(), "http"): // http may redirect to https
+		return cli.Usagef("--check-ca-file and --check-skip-verify need a URL in --check")
 	case c.target != "" && c.scheme() == "" && child.Supported() != nil:
 		return fmt.Errorf("--check: %w", child.Supported())
 	}
 	return nil
+}
+
+// loadRoots reads the CA file, if there is one.
+func (c *check) loadRoots() error {
+	if c.caFile == "" {
+		return nil
+	}
+	cas, _, err := pemfile.Authorities(c.caFile)
+	if err != nil {
+		return fmt.Errorf("the CA file %s: %w", c.caFile, err)
+	}
+	c.roots = pemfile.Pool(cas)
+	return nil
+}
+
+// equal compares the certificates too, because the CA file may have changed.
+func (c *check) equal(other check) bool {
+	sameRoots := c.roots.Equal(other.roots)
+	other.roots = c.roots
+	return sameRoots && *c == other
 }
 
 // scheme returns tcp, http or https, or "" for a command.
@@ -168,7 +206,9 @@ func (c *check) probeHTTP(ctx context.Context) (output string, err error) {
 	if err != nil {
 		return "", err
 	}
-	resp, err := (&http.Client{Timeout: c.timeout, Transport: &http.Transport{DisableKeepAlives: true}}).Do(req)
+	config := &tls.Config{RootCAs: c.roots, InsecureSkipVerify: c.skipVerify} //nolint:gosec // the user asks for it by name
+	transport := &http.Transport{DisableKeepAlives: true, TLSClientConfig: config}
+	resp, err := (&http.Client{Timeout: c.timeout, Transport: transport}).Do(req)
 	if err != nil {
 		return "", err
 	}

@@ -27,8 +27,9 @@ type instance struct {
 	command  child.Command
 	registry recipe.Registry
 	address  string
+	label    string // names the instance in the log
 
-	attributes recipe.Attributes
+	attributes recipe.Attributes // as given, and then as they were last listed
 
 	check check
 
@@ -65,7 +66,7 @@ func registerCommand(app *cli.App) *cobra.Command {
 	in, ttl := &instance{app: app}, cli.TTL{Duration: recipe.DefaultTTL}
 	var given attributeFlags
 	cmd := &cobra.Command{
-		Use:   "register NAME ADDRESS [-- COMMAND [ARG...]]",
+		Use:   "register {NAME ADDRESS [-- COMMAND [ARG...]] | --config FILE}",
 		Short: "Register an instance of a service while it runs",
 		Long: `Register ADDRESS in the v2 directory /services/NAME while the command runs, or
 until interrupted. With --check, the address is listed only while the health check
@@ -80,13 +81,19 @@ receives it without that delay.
 A weight that you set with "witanctl weight" applies until register exits. Weight 0
 also outlasts a crash. If the instance's name or address cannot be represented in
 DNS, register warns on standard error and continues. See docs/services.md for the
-format of the key and how to look up services.`,
+format of the key and how to look up services.
+
+If no member can be reached, register waits for one before it starts the command.
+From then on, no error of witan's stops the command.
+
+` + machineHelp,
 		Example: `  witanctl register web 10.0.0.5:8080 --check http://localhost:8080/health -- ./web
   witanctl register db 10.0.0.6:5432 --check pg_isready
-  witanctl register web 10.0.0.7:8080 --weight 3 --tag canary --meta version=1.4`,
+  witanctl register web 10.0.0.7:8080 --weight 3 --tag canary --meta version=1.4
+  witanctl register --config /etc/witan/services.yaml`,
 		Args: nameAnd(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := in.check.validate(); err != nil {
+			if err := cmp.Or(in.check.validate(), in.check.loadRoots()); err != nil {
 				return err
 			}
 			if in.stopDelay < 0 {
@@ -99,11 +106,11 @@ format of the key and how to look up services.`,
 			if in.attributes, err = given.attributes(args[1]); err != nil {
 				return cli.Usagef("%v", err)
 			}
-			c, err := app.RetryingClient(cmd.Context())
+			c, err := app.PatientClient(cmd.Context())
 			if err != nil {
-				return err
+				return cli.UnlessInterrupted(cmd.Context(), err)
 			}
-			in.registry, in.address = newRegistry(c, args[0]), args[1]
+			in.registry, in.address, in.label = newRegistry(c, args[0]), args[1], args[1]
 			in.registry.TTL = ttl.Duration
 			in.warnOfDNS()
 			go in.warnOfGuests(cmd.Context()) // a cluster that is down must not hold up the command
@@ -115,6 +122,7 @@ format of the key and how to look up services.`,
 	cmd.Flags().Var(&ttl, "ttl", "time after which the registration of a dead instance expires")
 	in.check.bind(cmd)
 	cmd.Flags().DurationVar(&in.stopDelay, "stop-delay", 0, "time between removing the address and stopping the command")
+	(&machine{app: app}).bind(cmd)
 	return cmd
 }
 
@@ -162,15 +170,17 @@ func (in *instance) run(ctx context.Context) error {
 	if !in.command.Given() {
 		return in.keepListed(ctx)
 	}
+	if err := in.checkAccess(ctx); err != nil || ctx.Err() != nil {
+		return cli.UnlessInterrupted(ctx, err)
+	}
 	p, err := in.command.Start(in.app, in.app.Stdin, os.Environ(), nil)
 	if err != nil {
 		return err
 	}
 	alive, cancel := context.WithCancelCause(ctx)
 	go func() { cancel(commandFailure(p.Wait())) }()
-	if err = in.keepListed(alive); err != nil {
-		p.Stop(in.command.KillTimeout)
-	} else if in.stopDelay > 0 && ctx.Err() != nil {
+	in.persist(alive)
+	if in.stopDelay > 0 && ctx.Err() != nil {
 		in.app.Warnf("Stopping %s in %s.", cli.Printable(in.command.Argv[0]), in.stopDelay)
 		select {
 		case <-time.After(in.stopDelay):
@@ -178,7 +188,36 @@ func (in *instance) run(ctx context.Context) error {
 		}
 	}
 	in.command.Await(ctx, in.app, p)
-	return cmp.Or(err, p.Wait())
+	return p.Wait()
+}
+
+// checkAccess returns an error that would keep the instance from ever being listed. An outage is none.
+func (in *instance) checkAccess(ctx context.Context) error {
+	ctx, cancel := in.app.Bounded(ctx)
+	defer cancel()
+	if err := in.registry.CheckAccess(ctx, in.address); !cli.IsUnreachable(err) {
+		return err
+	}
+	return nil
+}
+
+// persist is keepListed that outlasts every error, because the instance serves whatever witan says.
+func (in *instance) persist(ctx context.Context) {
+	const repeatAfter = 30 * time.Second
+	var warned time.Time
+	for {
+		err := in.keepListed(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		if err != nil && time.Since(warned) >= repeatAfter {
+			warned = time.Now()
+			in.app.Warnf("%s cannot be registered: %s; trying again", in.label, cli.Message(err))
+		}
+		if !cli.Sleep(ctx, cli.RefusalInterval) {
+			return
+		}
+	}
 }
 
 // commandFailure returns a *recipe.Failure for the result of a command that has failed, and else nil.
@@ -191,9 +230,9 @@ func commandFailure(result error) error {
 
 // keepListed registers the address whenever it is healthy, until ctx ends. If the cause of that is a
 // *recipe.Failure, the instance stays visible as down.
-func (in *instance) keepListed(ctx context.Context) error {
+func (in *instance) keepListed(ctx context.Context) (err error) {
 	if in.check.target == "" {
-		_, err := in.registry.RegisterWith(ctx, in.address, in.attributes)
+		in.attributes, err = in.registry.RegisterWith(ctx, in.address, in.attributes)
 		return err
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -201,7 +240,7 @@ func (in *instance) keepListed(ctx context.Context) error {
 	defer checking.Wait()
 	defer cancel()
 	results := make(chan *recipe.Failure)
-	checking.Go(func() { in.check.repeat(ctx, in.app, in.address, results) })
-	_, err := in.registry.RegisterChecked(ctx, in.address, in.attributes, results)
+	checking.Go(func() { in.check.repeat(ctx, in.app, in.label, results) })
+	in.attributes, err = in.registry.RegisterChecked(ctx, in.address, in.attributes, results)
 	return err
 }
