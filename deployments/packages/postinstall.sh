@@ -35,6 +35,7 @@ esac
 witan: For a cluster with TLS and users, the next step is 'witan init', BEFORE the first start:
 witan: see /usr/share/doc/witan/operations.md.
 witan: To try one member that only this machine can reach: systemctl enable --now witan
+witan: To register this machine's services in a cluster, see /etc/witan/services.yaml.
 END
 
 [ -d /run/systemd/system ] || exit 0

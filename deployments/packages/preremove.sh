@@ -1,10 +1,12 @@
 #!/bin/sh
-# Stops the service on removal (dpkg passes "remove", rpm passes 0), not on an upgrade.
+# Stops the services on removal (dpkg passes "remove", rpm passes 0), not on an upgrade.
 set -e
 
 case "$1" in
 remove | 0)
-  if [ -d /run/systemd/system ]; then systemctl stop witan.service; fi
-  if command -v systemctl >/dev/null; then systemctl --quiet disable witan.service || true; fi
+  for unit in witan-register.service witan-template.service witan.service; do
+    if [ -d /run/systemd/system ]; then systemctl stop "$unit"; fi
+    if command -v systemctl >/dev/null; then systemctl --quiet disable "$unit" || true; fi
+  done
   ;;
 esac

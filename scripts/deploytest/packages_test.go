@@ -19,6 +19,7 @@ import (
 const (
 	unitFile     = "/usr/lib/systemd/system/witan.service"
 	etcdUnitFile = "/usr/lib/systemd/system/etcd.service"
+	clientUnits  = "/usr/lib/systemd/system/witan-register.service /usr/lib/systemd/system/witan-template.service"
 	defaultURL   = "http://127.0.0.1:2379"
 )
 
@@ -121,6 +122,8 @@ func (s *system) install(t *testing.T) {
 func (s *system) checkFiles(t *testing.T) {
 	wantText(t, s.sh(t, "stat -c '%n %U:%G %a' /etc/witan/witan.conf /var/lib/witan /var/lib/witan/data"),
 		"witan.conf root:witan 640", "/var/lib/witan witan:witan 700", "data witan:witan 700")
+	wantText(t, s.sh(t, "stat -c '%n %U:%G %a' /etc/witan/witanctl.conf /etc/witan/services.yaml"),
+		"witanctl.conf root:witanctl 640", "services.yaml root:witanctl 640")
 	s.sh(t, `cd /usr/share; for p in witan witanctl; do
 		ls doc/witan/operations.md man/man1/$p.1.gz zsh/vendor-completions/_$p fish/vendor_completions.d/$p.fish
 		bash -ec ". bash-completion/completions/$p; complete -p $p"
@@ -138,7 +141,7 @@ func (s *system) checkFiles(t *testing.T) {
 func (s *system) verifyUnit(t *testing.T) {
 	need(t, "systemd-analyze", "systemd-analyze", "--version")
 	// For an unknown setting it prints a line, but does not fail.
-	if out := s.sh(t, "systemd-analyze verify --man=no "+unitFile+" "+etcdUnitFile); strings.Contains(out, "witan") || strings.Contains(out, "etcd") {
+	if out := s.sh(t, "systemd-analyze verify --man=no "+unitFile+" "+etcdUnitFile+" "+clientUnits); strings.Contains(out, "witan") || strings.Contains(out, "etcd") {
 		t.Error(out)
 	}
 }
