@@ -37,6 +37,9 @@ func (h *Hub) Watch(req Request) (*Watcher, error) {
 		}
 	}
 	w, err := h.core.Watch(req.filter(), req.From, req.Stream)
+	if err == nil && req.Own {
+		h.core.Uncount(w)
+	}
 	return (*Watcher)(w), err
 }
 

@@ -11,6 +11,7 @@ type Request struct {
 	Recursive bool   // also events below Key, except those of hidden nodes
 	Hidden    bool   // with Recursive: hidden nodes, too
 	Stream    bool   // every matching event until it is closed; otherwise those of one index
+	Own       bool   // the member's own, and so left out of the counts of watchers
 	From      uint64 // the lowest index, the API's waitIndex; 0 means future events only
 	Guard     Guard  // nil = everything is allowed
 }

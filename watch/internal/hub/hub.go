@@ -20,14 +20,15 @@ type Hub[E, F any] struct {
 	// mu guards the fields below. It is never held while waiting or reading the Source.
 	//
 	// Lock order: Hub.mu, Watcher.mu, then any lock that a Waker takes.
-	mu       sync.Mutex
-	last     uint64 // everything at or below it has been published
-	tail     tail[E, F]
-	live     Registry[E, F]
-	all      map[*Watcher[E, F]]struct{} // open watchers, live or catching up
-	closed   bool
-	stats    Stats            // except Polls, which is derived from all
-	matching []*Watcher[E, F] // reused by every notification, and cleared after it
+	mu        sync.Mutex
+	last      uint64 // everything at or below it has been published
+	tail      tail[E, F]
+	live      Registry[E, F]
+	all       map[*Watcher[E, F]]struct{} // open watchers, live or catching up
+	closed    bool
+	stats     Stats            // except Polls, which is derived from all
+	uncounted int              // open watchers that stats leaves out
+	matching  []*Watcher[E, F] // reused by every notification, and cleared after it
 }
 
 // New returns a hub without watchers.
@@ -157,8 +158,22 @@ func (h *Hub[E, F]) Stats() Stats {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	stats := h.stats
-	stats.Polls = len(h.all) - stats.Streams
+	stats.Polls = len(h.all) - stats.Streams - h.uncounted
 	return stats
+}
+
+// Uncount leaves an open watcher out of the Stats from now on.
+func (h *Hub[E, F]) Uncount(w *Watcher[E, F]) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if w.done || w.uncounted {
+		return
+	}
+	w.uncounted = true
+	h.uncounted++
+	if w.stream {
+		h.stats.Streams--
+	}
 }
 
 // goLiveLocked makes the hub fill the queue of w, which must have caught up with h.last.
@@ -190,7 +205,9 @@ func (h *Hub[E, F]) endLocked(w *Watcher[E, F], why endReason) {
 		return
 	}
 	delete(h.all, w)
-	if w.stream {
+	if w.uncounted {
+		h.uncounted--
+	} else if w.stream {
 		h.stats.Streams--
 	}
 	if why == endDropped {

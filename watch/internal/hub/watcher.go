@@ -39,16 +39,17 @@ type Watcher[E, F any] struct {
 
 	// mu guards the fields below. It is taken after hub.mu. live and done are written under both
 	// locks, and may be read under either.
-	mu      sync.Mutex
-	live    bool          // in hub.live; otherwise it catches up from pos, unless it is done
-	done    bool          // removed from the hub; the queue may still be read
-	dropped bool          // ended with endDropped
-	closed  bool          // Close was called
-	held    bool          // a timer will wake the reader, see hold
-	queue   []E           // whole indexes
-	bytes   int           // total size of queue
-	waker   Waker         // nil unless the reader waits
-	ended   chan struct{} // created by the first call of Ended
+	mu        sync.Mutex
+	live      bool          // in hub.live; otherwise it catches up from pos, unless it is done
+	done      bool          // removed from the hub; the queue may still be read
+	uncounted bool          // see Hub.Uncount
+	dropped   bool          // ended with endDropped
+	closed    bool          // Close was called
+	held      bool          // a timer will wake the reader, see hold
+	queue     []E           // whole indexes
+	bytes     int           // total size of queue
+	waker     Waker         // nil unless the reader waits
+	ended     chan struct{} // created by the first call of Ended
 }
 
 // Waker is notified when a watcher should be polled again. Wake may run on the
