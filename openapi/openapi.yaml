@@ -911,6 +911,58 @@ paths:
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/Error' }
 
+  /v2/drains/{host}:
+    parameters:
+      - name: host
+        in: path
+        required: true
+        description: The host, as it is in the instances' addresses, without a port or brackets. It is compared as text.
+        schema: { type: string }
+        example: 10.0.0.9
+    put:
+      tags: [services]
+      operationId: drainHost
+      summary: Drain all instances on a host
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/drains/10.0.0.9 -XPUT -d '{"reason":"new kernel","force":true}'
+        {"host":"10.0.0.9","reason":"new kernel","user":"","since":"…","instances":[]}
+      description: |
+        Every v2 instance on the host gets weight 0, including those that are down or register later, until you end the drain. You need
+        write access to `/services/*`. `GET /v2/services?down=true` lists the drains.
+
+        Without `force`, the request fails with 404 Not Found if no instance has that host, and with 409 Conflict and error code 101 if
+        a service would have no serving instance left. In both cases nothing is changed. If v3 instances serve on the host, the others
+        are drained, and the request fails with 409 Conflict and error code 105.
+      requestBody:
+        description: The media type is ignored.
+        content:
+          application/json: { schema: { $ref: '#/components/schemas/DrainRequest' } }
+      responses:
+        '200': &drainResponse
+          description: The drain, and those of its instances that you may read.
+          headers: *indexHeaders
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/DrainResult' }
+              example: { host: 10.0.0.5, reason: new kernel, user: alice, since: '2026-12-29T14:02:00Z', instances: [{ service: web, id: a, address: '10.0.0.5:8080', weight: 3, down: false }] }
+        '404': { $ref: '#/components/responses/Error' }
+        '409': { $ref: '#/components/responses/Error' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    delete:
+      tags: [services]
+      operationId: undrainHost
+      summary: End the drain of a host
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/drains/10.0.0.9 -XDELETE
+        {"host":"10.0.0.9","reason":"new kernel",…}
+      description: The instances get back the weights that they would have without the drain.
+      responses:
+        '200': *drainResponse
+        '404': { $ref: '#/components/responses/Error' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+
   /v2/locks/{name}:
     parameters:
       - &useName
@@ -5101,6 +5153,32 @@ components:
         reason: { type: string }
         user: { type: string, description: Who has drained the host. It is empty without authentication. }
         since: { type: string, format: date-time }
+    DrainRequest:
+      type: object
+      properties:
+        reason: { type: string, maxLength: 256, description: One line for other operators. }
+        force: { type: boolean, description: 'Drain even if nothing matches, or if a service would have no serving instance left.' }
+      example: { reason: new kernel }
+    DrainResult:
+      type: object
+      required: [host, reason, user, since, instances]
+      properties:
+        host: { type: string }
+        reason: { type: string }
+        user: { type: string }
+        since: { type: string, format: date-time }
+        instances:
+          type: array
+          items: { $ref: '#/components/schemas/DrainedInstance' }
+    DrainedInstance:
+      type: object
+      required: [service, id, address, weight, down]
+      properties:
+        service: { type: string }
+        id: { type: string }
+        address: { type: string }
+        weight: { type: integer, description: The weight that the instance has without the drain. }
+        down: { type: boolean }
     InstanceFields:
       type: object
       properties:

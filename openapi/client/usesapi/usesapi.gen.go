@@ -372,6 +372,41 @@ type Drain struct {
 	User string `json:"user"`
 }
 
+// DrainRequest Example: {"reason":"new kernel"}
+type DrainRequest struct {
+	_ [0]func()
+
+	// Force Drain even if nothing matches, or if a service would have no serving instance left.
+	Force *bool `json:"force,omitempty"`
+
+	// Reason One line for other operators.
+	Reason *string `json:"reason,omitempty"`
+}
+
+// DrainResult defines model for DrainResult.
+type DrainResult struct {
+	_ [0]func()
+
+	Host      string            `json:"host"`
+	Instances []DrainedInstance `json:"instances"`
+	Reason    string            `json:"reason"`
+	Since     time.Time         `json:"since"`
+	User      string            `json:"user"`
+}
+
+// DrainedInstance defines model for DrainedInstance.
+type DrainedInstance struct {
+	_ [0]func()
+
+	Address string `json:"address"`
+	Down    bool   `json:"down"`
+	ID      string `json:"id"`
+	Service string `json:"service"`
+
+	// Weight The weight that the instance has without the drain.
+	Weight int `json:"weight"`
+}
+
 // Drains With `down=true`, the drained hosts. The list is empty unless you may read `/services/*`.
 type Drains = []Drain
 
@@ -896,6 +931,22 @@ type AwaitBarrierParams struct {
 
 	// IdempotencyKey A unique text of up to 255 bytes, such as a UUID, that makes retries safe. If you repeat the request with the same text within ten minutes, on any member, it takes effect only once.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// Traceparent The caller's W3C trace context.
+	Traceparent *string `json:"traceparent,omitempty"`
+}
+
+// UndrainHostParams defines parameters for UndrainHost.
+type UndrainHostParams struct {
+	_ [0]func()
+
+	// Traceparent The caller's W3C trace context.
+	Traceparent *string `json:"traceparent,omitempty"`
+}
+
+// DrainHostParams defines parameters for DrainHost.
+type DrainHostParams struct {
+	_ [0]func()
 
 	// Traceparent The caller's W3C trace context.
 	Traceparent *string `json:"traceparent,omitempty"`
@@ -1924,6 +1975,9 @@ type SetSubscriberParams struct {
 	Traceparent *string `json:"traceparent,omitempty"`
 }
 
+// DrainHostJSONRequestBody defines body for DrainHost for application/json ContentType.
+type DrainHostJSONRequestBody = DrainRequest
+
 // CampaignTextRequestBody defines body for Campaign for text/plain ContentType.
 type CampaignTextRequestBody = CampaignTextBody
 
@@ -2161,6 +2215,71 @@ func WithRequestEditorFn(fn RequestEditorFn) ClientOption {
 // Corresponds with POST /v2/barriers/{barrier} (the `AwaitBarrier` operationId).
 func (c *Client) AwaitBarrier(ctx context.Context, barrier string, params *AwaitBarrierParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewAwaitBarrierRequest(c.Server, barrier, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// UndrainHost End the drain of a host
+//
+// The instances get back the weights that they would have without the drain.
+//
+// Corresponds with DELETE /v2/drains/{host} (the `UndrainHost` operationId).
+func (c *Client) UndrainHost(ctx context.Context, host string, params *UndrainHostParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUndrainHostRequest(c.Server, host, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// DrainHostWithBody Drain all instances on a host
+//
+// Every v2 instance on the host gets weight 0, including those that are down or register later, until you end the drain. You need
+// write access to `/services/*`. `GET /v2/services?down=true` lists the drains.
+//
+// Without `force`, the request fails with 404 Not Found if no instance has that host, and with 409 Conflict and error code 101 if
+// a service would have no serving instance left. In both cases nothing is changed. If v3 instances serve on the host, the others
+// are drained, and the request fails with 409 Conflict and error code 105.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with PUT /v2/drains/{host} (the `DrainHost` operationId).
+func (c *Client) DrainHostWithBody(ctx context.Context, host string, params *DrainHostParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewDrainHostRequestWithBody(c.Server, host, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// DrainHost Drain all instances on a host
+//
+// Every v2 instance on the host gets weight 0, including those that are down or register later, until you end the drain. You need
+// write access to `/services/*`. `GET /v2/services?down=true` lists the drains.
+//
+// Without `force`, the request fails with 404 Not Found if no instance has that host, and with 409 Conflict and error code 101 if
+// a service would have no serving instance left. In both cases nothing is changed. If v3 instances serve on the host, the others
+// are drained, and the request fails with 409 Conflict and error code 105.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with PUT /v2/drains/{host} (the `DrainHost` operationId).
+func (c *Client) DrainHost(ctx context.Context, host string, params *DrainHostParams, body DrainHostJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewDrainHostRequest(c.Server, host, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -3544,6 +3663,117 @@ func NewAwaitBarrierRequest(server string, barrier string, params *AwaitBarrierP
 			}
 
 			req.Header.Set("traceparent", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewUndrainHostRequest constructs an http.Request for the UndrainHost method
+func NewUndrainHostRequest(server string, host string, params *UndrainHostParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "host", host, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v2/drains/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.Traceparent != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "traceparent", *params.Traceparent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("traceparent", headerParam0)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewDrainHostRequest calls the generic DrainHost builder with application/json body
+func NewDrainHostRequest(server string, host string, params *DrainHostParams, body DrainHostJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewDrainHostRequestWithBody(server, host, params, "application/json", bodyReader)
+}
+
+// NewDrainHostRequestWithBody constructs an http.Request for the DrainHost method, with any body, and a specified content type
+func NewDrainHostRequestWithBody(server string, host string, params *DrainHostParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "host", host, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v2/drains/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPut, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.Traceparent != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "traceparent", *params.Traceparent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("traceparent", headerParam0)
 		}
 
 	}
@@ -9554,6 +9784,178 @@ func (r AwaitBarrierResponse) ContentType() string {
 	return ""
 }
 
+// UndrainHostResponse200Headers the declared response headers of an HTTP 200 response for UndrainHost
+type UndrainHostResponse200Headers struct {
+	_ [0]func()
+
+	XEtcdClusterID *string
+	XEtcdIndex     *int64
+}
+
+// UndrainHostResponse404Headers the declared response headers of an HTTP 404 response for UndrainHost
+type UndrainHostResponse404Headers struct {
+	_ [0]func()
+
+	XEtcdClusterID *string
+	XEtcdIndex     *int64
+}
+
+// UndrainHostResponse503Headers the declared response headers of an HTTP 503 response for UndrainHost
+type UndrainHostResponse503Headers struct {
+	_ [0]func()
+
+	RetryAfter     *int
+	XEtcdClusterID *string
+	XEtcdIndex     *int64
+}
+
+// UndrainHostResponseDefaultHeaders the declared response headers of an HTTP default response for UndrainHost
+type UndrainHostResponseDefaultHeaders struct {
+	_ [0]func()
+
+	XEtcdClusterID *string
+	XEtcdIndex     *int64
+}
+
+type UndrainHostResponse struct {
+	_ [0]func()
+
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *DrainResult
+	// JSON404 the response for an HTTP 404 `application/json` response
+	JSON404 *Error
+	// JSON503 the response for an HTTP 503 `application/json` response
+	JSON503 *Unavailable
+	// JSONDefault the response for an HTTP default `application/json` response
+	JSONDefault *Error
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *UndrainHostResponse200Headers
+	// Headers404 the parsed response headers for an HTTP 404 response
+	Headers404 *UndrainHostResponse404Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *UndrainHostResponse503Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *UndrainHostResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r UndrainHostResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r UndrainHostResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r UndrainHostResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// DrainHostResponse200Headers the declared response headers of an HTTP 200 response for DrainHost
+type DrainHostResponse200Headers struct {
+	_ [0]func()
+
+	XEtcdClusterID *string
+	XEtcdIndex     *int64
+}
+
+// DrainHostResponse404Headers the declared response headers of an HTTP 404 response for DrainHost
+type DrainHostResponse404Headers struct {
+	_ [0]func()
+
+	XEtcdClusterID *string
+	XEtcdIndex     *int64
+}
+
+// DrainHostResponse409Headers the declared response headers of an HTTP 409 response for DrainHost
+type DrainHostResponse409Headers struct {
+	_ [0]func()
+
+	XEtcdClusterID *string
+	XEtcdIndex     *int64
+}
+
+// DrainHostResponse503Headers the declared response headers of an HTTP 503 response for DrainHost
+type DrainHostResponse503Headers struct {
+	_ [0]func()
+
+	RetryAfter     *int
+	XEtcdClusterID *string
+	XEtcdIndex     *int64
+}
+
+// DrainHostResponseDefaultHeaders the declared response headers of an HTTP default response for DrainHost
+type DrainHostResponseDefaultHeaders struct {
+	_ [0]func()
+
+	XEtcdClusterID *string
+	XEtcdIndex     *int64
+}
+
+type DrainHostResponse struct {
+	_ [0]func()
+
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *DrainResult
+	// JSON404 the response for an HTTP 404 `application/json` response
+	JSON404 *Error
+	// JSON409 the response for an HTTP 409 `application/json` response
+	JSON409 *Error
+	// JSON503 the response for an HTTP 503 `application/json` response
+	JSON503 *Unavailable
+	// JSONDefault the response for an HTTP default `application/json` response
+	JSONDefault *Error
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *DrainHostResponse200Headers
+	// Headers404 the parsed response headers for an HTTP 404 response
+	Headers404 *DrainHostResponse404Headers
+	// Headers409 the parsed response headers for an HTTP 409 response
+	Headers409 *DrainHostResponse409Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *DrainHostResponse503Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *DrainHostResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r DrainHostResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r DrainHostResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r DrainHostResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // ListElectionsResponse200Headers the declared response headers of an HTTP 200 response for ListElections
 type ListElectionsResponse200Headers struct {
 	_ [0]func()
@@ -13809,6 +14211,61 @@ func (c *ClientWithResponses) AwaitBarrierWithResponse(ctx context.Context, barr
 	return ParseAwaitBarrierResponse(rsp)
 }
 
+// UndrainHostWithResponse End the drain of a host
+//
+// The instances get back the weights that they would have without the drain.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with DELETE /v2/drains/{host} (the `UndrainHost` operationId).
+func (c *ClientWithResponses) UndrainHostWithResponse(ctx context.Context, host string, params *UndrainHostParams, reqEditors ...RequestEditorFn) (*UndrainHostResponse, error) {
+	rsp, err := c.UndrainHost(ctx, host, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseUndrainHostResponse(rsp)
+}
+
+// DrainHostWithBodyWithResponse Drain all instances on a host
+//
+// Every v2 instance on the host gets weight 0, including those that are down or register later, until you end the drain. You need
+// write access to `/services/*`. `GET /v2/services?down=true` lists the drains.
+//
+// Without `force`, the request fails with 404 Not Found if no instance has that host, and with 409 Conflict and error code 101 if
+// a service would have no serving instance left. In both cases nothing is changed. If v3 instances serve on the host, the others
+// are drained, and the request fails with 409 Conflict and error code 105.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /v2/drains/{host} (the `DrainHost` operationId).
+func (c *ClientWithResponses) DrainHostWithBodyWithResponse(ctx context.Context, host string, params *DrainHostParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*DrainHostResponse, error) {
+	rsp, err := c.DrainHostWithBody(ctx, host, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseDrainHostResponse(rsp)
+}
+
+// DrainHostWithResponse Drain all instances on a host
+//
+// Every v2 instance on the host gets weight 0, including those that are down or register later, until you end the drain. You need
+// write access to `/services/*`. `GET /v2/services?down=true` lists the drains.
+//
+// Without `force`, the request fails with 404 Not Found if no instance has that host, and with 409 Conflict and error code 101 if
+// a service would have no serving instance left. In both cases nothing is changed. If v3 instances serve on the host, the others
+// are drained, and the request fails with 409 Conflict and error code 105.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /v2/drains/{host} (the `DrainHost` operationId).
+func (c *ClientWithResponses) DrainHostWithResponse(ctx context.Context, host string, params *DrainHostParams, body DrainHostJSONRequestBody, reqEditors ...RequestEditorFn) (*DrainHostResponse, error) {
+	rsp, err := c.DrainHost(ctx, host, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseDrainHostResponse(rsp)
+}
+
 // ListElectionsWithResponse List the elections that have a leader
 //
 // Returns a wrapper object for the known response body format(s).
@@ -15009,6 +15466,280 @@ func ParseAwaitBarrierResponse(rsp *http.Response) (*AwaitBarrierResponse, error
 		response.Headers503 = &headers
 	case true:
 		var headers AwaitBarrierResponseDefaultHeaders
+		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdClusterID = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Index"); len(values) > 0 {
+			var value int64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdIndex = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParseUndrainHostResponse parses an HTTP response from a UndrainHostWithResponse call
+func ParseUndrainHostResponse(rsp *http.Response) (*UndrainHostResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &UndrainHostResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest DrainResult
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest Error
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Error
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers UndrainHostResponse200Headers
+		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdClusterID = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Index"); len(values) > 0 {
+			var value int64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdIndex = &value
+		}
+		response.Headers200 = &headers
+	case rsp.StatusCode == 404:
+		var headers UndrainHostResponse404Headers
+		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdClusterID = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Index"); len(values) > 0 {
+			var value int64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdIndex = &value
+		}
+		response.Headers404 = &headers
+	case rsp.StatusCode == 503:
+		var headers UndrainHostResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdClusterID = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Index"); len(values) > 0 {
+			var value int64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdIndex = &value
+		}
+		response.Headers503 = &headers
+	case true:
+		var headers UndrainHostResponseDefaultHeaders
+		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdClusterID = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Index"); len(values) > 0 {
+			var value int64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdIndex = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParseDrainHostResponse parses an HTTP response from a DrainHostWithResponse call
+func ParseDrainHostResponse(rsp *http.Response) (*DrainHostResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &DrainHostResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest DrainResult
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest Error
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
+		var dest Error
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON409 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Error
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers DrainHostResponse200Headers
+		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdClusterID = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Index"); len(values) > 0 {
+			var value int64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdIndex = &value
+		}
+		response.Headers200 = &headers
+	case rsp.StatusCode == 404:
+		var headers DrainHostResponse404Headers
+		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdClusterID = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Index"); len(values) > 0 {
+			var value int64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdIndex = &value
+		}
+		response.Headers404 = &headers
+	case rsp.StatusCode == 409:
+		var headers DrainHostResponse409Headers
+		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdClusterID = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Index"); len(values) > 0 {
+			var value int64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdIndex = &value
+		}
+		response.Headers409 = &headers
+	case rsp.StatusCode == 503:
+		var headers DrainHostResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdClusterID = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Index"); len(values) > 0 {
+			var value int64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdIndex = &value
+		}
+		response.Headers503 = &headers
+	case true:
+		var headers DrainHostResponseDefaultHeaders
 		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
