@@ -220,7 +220,7 @@ func (x *matrix) checkV2() {
 
 // skips leaves out what TestAccessTable covers well enough.
 func (x *matrix) skips(pattern, method string) bool {
-	if pattern == route.Changes { // it needs all keys, which no class stands for
+	if pattern == route.Changes || pattern == route.Drain { // they need all keys or all services, which no class stands for
 		return true
 	}
 	switch isUse := slices.ContainsFunc(useDirs, func(dir string) bool { return strings.HasPrefix(pattern+"/", "/v2"+dir) }); {

@@ -179,7 +179,7 @@ type Server struct {
 
 	longPolls     *longpoll.Pool
 	serveHandoffs sync.Once
-	serving       sync.WaitGroup // the goroutines that serve longPolls.Listener and run the services' Policy
+	serving       sync.WaitGroup // the goroutines that serve longPolls.Listener and look after the services
 
 	// cancelRequests cancels the context of every request.
 	cancelRequests context.CancelFunc
@@ -266,6 +266,7 @@ func (s *Server) Start(b Backend) {
 		Failures: failures, ClusterID: clusterID, Guard: guard, Policy: s.services, Memory: s.memory, Closing: s.closing,
 		Keys: keys.Backend(), DoFor: keys.DoFor, Member: b, MaxValueBytes: c.MaxValueBytes, Now: c.Now,
 	})
+	s.serving.Go(func() { registry.Run(s.closing) })
 	s.serving.Go(func() { v2api.KeepFresh(s.closing, b.Healthy, keys.Freshness(), registry.Freshness()) })
 	s.uses = coordapi.New(keys.Backend(), coordapi.Config{
 		Unchecked: b, Failures: failures, ClusterID: clusterID, Memory: s.memory, MaxValueBytes: c.MaxValueBytes,

@@ -340,6 +340,7 @@ func TestEveryRouteIsTested(t *testing.T) {
 
 		"/v2/services/{name}/{id}":      "TestServiceWrites",
 		"/v2/services/{name}/{id}/down": "TestDownInstances",
+		"/v2/drains/{host}":             "TestDrainedHosts",
 		"/v2/auth/unified":              "TestAccessMatrix",
 		"/v2/backup":                    "TestBackup",
 		"/v2/history/*":                 "TestPermissionsOnKeys",

@@ -36,6 +36,8 @@ func TestV3Scripts(t *testing.T) { runScripts(t, "v3/*", "--bcrypt-cost", "4") }
 // TestV3TreeScripts runs the commands for many keys on those of v3.
 func TestV3TreeScripts(t *testing.T) { runScripts(t, "v3trees/*", "--max-txn-ops", "8") }
 
+func TestDrain(t *testing.T) { runScripts(t, "drain") }
+
 func TestRestore(t *testing.T) { runScripts(t, "restore", "--snapshot-format", "etcd") }
 
 func TestUsers(t *testing.T) { runScripts(t, "users", "--bcrypt-cost", "4") }

@@ -27,6 +27,7 @@ var idempotent = map[string]string{
 	route.V3Undo:                                      http.MethodPost,
 	route.Instance:                                    http.MethodPut,
 	route.InstanceDown:                                http.MethodPut,
+	route.Drain:                                       http.MethodPut,
 	"/v3/lease/keepalive":                             http.MethodPost,
 }
 

@@ -12,8 +12,8 @@ import (
 // maxNamed is how many entries or services get a finding of their own. One more counts the rest.
 const maxNamed = 3
 
-// WithServices adds the entries below /services that are not understood, and the services that DNS cannot
-// show in full. They stand apart from Diagnose because they depend on what the caller may read. f is not changed.
+// WithServices adds the entries below /services that are not understood, what is down or drained, and the services that
+// DNS cannot show in full. They stand apart from Diagnose because they depend on what the caller may read. f is not changed.
 func (f Findings) WithServices(l service.Listing) Findings {
 	f = slices.Clone(f)
 	mistakes := slices.DeleteFunc(slices.Clone(l.Skipped), service.Skipped.IsSetting)
@@ -39,6 +39,9 @@ func (f Findings) WithServices(l service.Listing) Findings {
 	if rest > 0 {
 		f.add(Warning, fmt.Sprintf("%d more entries below %s are left out of the services", rest, service.Dir), `GET /v2/services lists them as "skipped".`)
 	}
+
+	f.addDown(l)
+	f.addDrains(l)
 
 	// These are notes, because a cluster may not use DNS, and only a gateway may serve it.
 	const advice = "If clients use DNS, register the service with a name and addresses that are valid in DNS. See docs/dns.md for the rules."

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -131,6 +132,56 @@ type Drain struct {
 	Reason string    `json:"reason"`
 	User   string    `json:"user"` // "" without authentication
 	Since  time.Time `json:"since"`
+}
+
+// DrainRequest is the body of PUT /v2/drains/HOST.
+type DrainRequest struct {
+	Reason string `json:"reason"`
+	Force  bool   `json:"force"`
+}
+
+// DrainResult is the response to the start or the end of a drain.
+type DrainResult struct {
+	Drain
+	Instances []DrainedInstance `json:"instances"`
+}
+
+// DrainedInstance is an instance on a drained host.
+type DrainedInstance struct {
+	Service string `json:"service"`
+	ID      string `json:"id"`
+	Address string `json:"address"`
+	Weight  int    `json:"weight"` // that it has without the drain
+	Down    bool   `json:"down"`
+}
+
+// CheckHost returns an error unless instances can have the host.
+func CheckHost(host string) error {
+	if parsed, _ := SplitAddress(host); parsed != host || host == "" {
+		return fmt.Errorf("%.40q is not a host; give an IP address or a name as the instances have registered it, without a port or brackets", host)
+	}
+	return nil
+}
+
+// HasHost reports whether an instance of s has the host, even one that is down.
+func (s Service) HasHost(host string) bool {
+	return slices.ContainsFunc(s.Instances, func(in Instance) bool { return in.Host == host }) ||
+		slices.ContainsFunc(s.Down, func(in Down) bool { return in.Host == host })
+}
+
+// DrainOf returns the drain of an instance's host, if l has one.
+func (l Listing) DrainOf(in Instance) (Drain, bool) {
+	i := slices.IndexFunc(l.Drains, func(d Drain) bool { return d.Host == in.Host })
+	if i < 0 {
+		return Drain{}, false
+	}
+	return l.Drains[i], true
+}
+
+// EvadesDrain reports whether an instance gets traffic although its host is drained.
+func (l Listing) EvadesDrain(in Instance) bool {
+	_, drained := l.DrainOf(in)
+	return drained && in.Weight > 0
 }
 
 // DrainRecord is the value of Dir/DrainedName/HOST.

@@ -21,7 +21,7 @@ const HeaderIdempotencyKey = "Idempotency-Key"
 
 // named lists the collections below which a path is routed as it was sent: neither cleaned nor decoded.
 // So a name such as "..", or one with an encoded slash, reaches its handler and no other route.
-var named = []string{Locks + "/", Elections + "/", Barriers + "/", Queues + "/", Topics + "/", Services + "/"}
+var named = []string{Locks + "/", Elections + "/", Barriers + "/", Queues + "/", Topics + "/", Services + "/", Drains + "/"}
 
 // hasNames reports whether a path is below a collection of named, and returns it with one leading slash.
 func hasNames(path string) (string, bool) {

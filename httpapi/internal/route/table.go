@@ -20,6 +20,8 @@ const (
 	Instance = Services + "/{name}/{id}"
 
 	InstanceDown = Instance + "/down"
+	Drains       = "/v2/drains"
+	Drain        = Drains + "/{host}"
 
 	LiveCheck  = "/livez/{check}"
 	ReadyCheck = "/readyz/{check}"
@@ -61,6 +63,7 @@ var Table = numbered(slices.Concat([]*Route{
 	{Pattern: Services + "/*", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler, BothAPIs: true},                           // a service, or a mistaken path of an instance
 	{Pattern: Instance, Methods: "GET,PUT,PATCH,DELETE", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler, BothAPIs: true}, // an unclean path of a list may match too
 	{Pattern: InstanceDown, Methods: "PUT", Read: ByKey, Write: ByKey, Label: Services, BothAPIs: true},
+	{Pattern: Drain, Methods: "PUT,DELETE", Read: ByKey, Write: ByKey, Label: Drains, BothAPIs: true},
 	{Pattern: "/v2/backup", Methods: "GET", Read: Root, Write: Root, Label: "/v2/backup", Backup: true},
 	{Pattern: "/v2/stats/groups", Methods: "GET", Read: Public, Write: Public, Label: "/v2/stats"},
 	{Pattern: "/v2/cluster", Methods: "GET", Read: Public, Write: Public, Label: "/v2/cluster"}, // one kind of finding depends on the caller

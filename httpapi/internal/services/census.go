@@ -61,7 +61,7 @@ func (c census) addDown(name string, n int) {
 
 // next takes the census that follows c, from the member's own copy.
 func (c census) next(ctx context.Context, p *Policy) (census, error) {
-	q := Query{Rights: p.relax(ctx, allRights(p.guard)), census: census{}}
+	q := Query{Rights: p.relax(ctx, allRights(p.guard)), Down: true, census: census{}}
 	if _, err := Read(ctx, p.source, q); err != nil {
 		return nil, err
 	}

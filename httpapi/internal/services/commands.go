@@ -73,6 +73,12 @@ func isConflict(err error) bool {
 	return hasCode(err, store.CodeCompareFailed, store.CodeKeyNotFound, store.CodeNodeExist)
 }
 
+// isTransient reports whether err is a failure of the member or its cluster, and not the store's answer to a command.
+func isTransient(err error) bool {
+	_, rejected := errors.AsType[*store.Error](err)
+	return err != nil && !rejected
+}
+
 func hasCode(err error, codes ...store.Code) bool {
 	e, ok := errors.AsType[*store.Error](err)
 	return ok && slices.Contains(codes, e.Code)

@@ -151,11 +151,16 @@ func (s *Server) trimDown(ctx context.Context, dir store.Key) {
 	switch excess := min(len(records)-service.MaxDown, store.MaxBatchOps); {
 	case err != nil:
 	case len(records) == 0:
-		_, _ = s.config.Member.Do(ctx, s.command(store.Command{Op: store.OpDelete, Key: dir, Dir: true}), 0)
+		s.removeIfEmpty(ctx, dir)
 	case excess > 0:
 		slices.SortFunc(records, func(a, b store.Command) int { return cmp.Compare(a.PrevIndex, b.PrevIndex) })
 		_, _ = s.config.Member.Do(ctx, s.command(records[:excess]...), 0)
 	}
+}
+
+// removeIfEmpty tidies a hidden directory away, so that it does not keep users from removing its parent.
+func (s *Server) removeIfEmpty(ctx context.Context, dir store.Key) {
+	_, _ = s.config.Member.Do(ctx, s.command(store.Command{Op: store.OpDelete, Key: dir, Dir: true}), 0)
 }
 
 func shownTime(t time.Time) time.Time { return t.UTC().Truncate(time.Second) }

@@ -25,8 +25,10 @@ const (
 )
 
 var (
-	instancesDesc = prometheus.NewDesc("witan_service_instances", "Instances of a service, including those that are draining.", []string{"service"}, nil)
-	unnamedDesc   = prometheus.NewDesc("witan_unnamed_services",
+	instancesDesc   = prometheus.NewDesc("witan_service_instances", "Instances of a service, including those that are draining.", []string{"service"}, nil)
+	downDesc        = prometheus.NewDesc("witan_service_down_instances", "Instances of a service that are down.", []string{"service"}, nil)
+	unnamedDownDesc = prometheus.NewDesc("witan_unnamed_down_instances", "Instances that are down, in the services that witan_service_down_instances omits.", nil, nil)
+	unnamedDesc     = prometheus.NewDesc("witan_unnamed_services",
 		"Services that witan_service_instances omits, because of --metrics-user or a limit. Those that are down have no instance.", []string{"state"}, nil)
 )
 
@@ -53,6 +55,8 @@ func NewMetrics(closing context.Context, p *Policy, user string, log zerolog.Log
 // Describe implements prometheus.Collector.
 func (*Metrics) Describe(out chan<- *prometheus.Desc) {
 	out <- instancesDesc
+	out <- downDesc
+	out <- unnamedDownDesc
 	out <- unnamedDesc
 }
 
@@ -69,18 +73,22 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 	}
 	grant := m.policy.guard.LastKnownGrant(m.user)
 	rights := strictRights(m.policy.guard, grant.Grant, grant.V3())
-	var named, up, down float64
+	var named, up, down, downInstances float64
 	for _, name := range m.names {
 		switch t := m.last[name]; {
 		case named < maxNamedServices && len(name) <= maxLabelBytes && utf8.ValidString(name) && rights.readsAll(name, t):
 			named++
 			out <- prometheus.MustNewConstMetric(instancesDesc, prometheus.GaugeValue, float64(t.instances), name)
+			out <- prometheus.MustNewConstMetric(downDesc, prometheus.GaugeValue, float64(t.down), name)
 		case t.instances > 0:
 			up++
+			downInstances += float64(t.down)
 		default:
 			down++
+			downInstances += float64(t.down)
 		}
 	}
+	out <- prometheus.MustNewConstMetric(unnamedDownDesc, prometheus.GaugeValue, downInstances)
 	out <- prometheus.MustNewConstMetric(unnamedDesc, prometheus.GaugeValue, up, "up")
 	out <- prometheus.MustNewConstMetric(unnamedDesc, prometheus.GaugeValue, down, "down")
 }

@@ -115,12 +115,12 @@ func (c *collector) collect(ctx context.Context, r reading) error {
 	c.Listing = service.Listing{Index: r.v2.Index, Services: []service.Service{}, Skipped: []service.Skipped{}, APIs: c.query.Rights.apis()}
 	if c.query.Down {
 		c.listed = map[string]bool{}
+		if err := c.addDrains(ctx, r.source); err != nil {
+			return err
+		}
 	}
 	var revision int64
 	err := c.addV2(ctx, r.v2)
-	if err == nil && c.query.Down {
-		err = c.addDrains(ctx, r.source)
-	}
 	if err == nil && r.v3 != nil {
 		revision, err = c.addV3(ctx, r.v3)
 	}
@@ -234,7 +234,8 @@ func (c *collector) addInstance(key, value string, in service.Instance) error {
 		return nil
 	}
 	sameKind := func(other service.Instance) bool { return other.HostKind() == in.HostKind() }
-	if !in.HasTags(c.query.Tags...) || c.query.examples && slices.ContainsFunc(last.Instances, sameKind) {
+	hasExample := c.query.examples && !c.EvadesDrain(in) && slices.ContainsFunc(last.Instances, sameKind)
+	if !in.HasTags(c.query.Tags...) || hasExample {
 		return nil
 	}
 	in.API = c.api

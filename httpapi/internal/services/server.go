@@ -85,6 +85,7 @@ func (s *Server) Freshness() *v2api.Freshness { return &s.fresh }
 func (s *Server) Handlers() route.Handlers {
 	return route.Handlers{
 		route.Services: s.handle, route.Services + "/*": s.handle, route.Instance: s.handle, route.InstanceDown: s.handle,
+		route.Drain: s.handleDrain,
 	}
 }
 

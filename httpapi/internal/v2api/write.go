@@ -1,13 +1,17 @@
 package v2api
 
 import (
+	"context"
+	"errors"
 	"math"
 	"net/http"
 	"slices"
 	"time"
 
+	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -22,6 +26,9 @@ func (s *Server) write(w http.ResponseWriter, r *http.Request, key store.Key, p 
 	cmd.Time = now.UnixMilli()
 	defer clientconn.CancelOnDisconnect(r)()
 	result, err := s.backend.Do(r.Context(), cmd, p.seen)
+	if err != nil {
+		result, err = s.removeDownService(r.Context(), cmd, p.seen, err)
+	}
 	if err != nil {
 		s.writeError(w, r, err)
 		return
@@ -47,6 +54,27 @@ func (s *Server) write(w http.ResponseWriter, r *http.Request, key store.Key, p 
 		defer share.Close()
 	}
 	writeResponse(w, r, successStatus(event), result, body)
+}
+
+// removeDownService repeats the removal of a service's directory that has only down records, together with those.
+// The members wrote them, so they must not be in the way of a user who sees an empty directory. In all other cases it
+// returns failure, the error of cmd.
+func (s *Server) removeDownService(ctx context.Context, cmd store.Command, seen uint64, failure error) (cluster.Answer, error) {
+	e, rejected := errors.AsType[*store.Error](failure)
+	if !rejected || e.Code != store.CodeDirNotEmpty || cmd.Key.Parent().String() != service.Dir {
+		return cluster.Answer{}, failure
+	}
+	records := store.Command{Op: store.OpDelete, Key: cmd.Key.Child(service.DownName), Dir: true, Recursive: true}
+	a, err := s.backend.Do(ctx, store.Command{Op: store.OpBatch, Batch: []store.Command{records, cmd}, Time: cmd.Time}, seen)
+	if err == nil {
+		a.Event = a.Batch[1]
+		return a, nil
+	}
+	_, rejected = errors.AsType[*store.Error](err)
+	if _, denied := errors.AsType[*reply.V2Error](err); rejected || denied {
+		return cluster.Answer{}, failure
+	}
+	return a, err // its outcome may be unknown
 }
 
 // successStatus returns 201 if the write created a node, and otherwise 200.

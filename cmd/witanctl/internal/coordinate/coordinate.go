@@ -20,9 +20,12 @@ const (
 	exitLost        = 76
 )
 
-// Commands returns lock, elect, barrier, queue, register, discover and weight.
+// Commands returns lock, elect, barrier, queue, and the commands for services.
 func Commands(app *cli.App) []*cobra.Command {
-	return []*cobra.Command{lockCommand(app), electCommand(app), barrierCommand(app), queueCommand(app), registerCommand(app), discoverCommand(app), weightCommand(app)}
+	return []*cobra.Command{
+		lockCommand(app), electCommand(app), barrierCommand(app), queueCommand(app),
+		registerCommand(app), discoverCommand(app), servicesCommand(app), weightCommand(app), drainCommand(app), undrainCommand(app),
+	}
 }
 
 // nameAnd accepts a name and between least and most further arguments.

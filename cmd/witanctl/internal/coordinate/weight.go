@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/internal/service"
+	"github.com/witan-kv/witan/internal/service/servicelist"
 	"github.com/witan-kv/witan/internal/shell"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/recipe"
@@ -23,6 +25,10 @@ func weightCommand(app *cli.App) *cobra.Command {
 instance: it stays registered, but receives no new requests. A running
 "witanctl register" preserves the new weight. You can give the instance's ID
 instead of ADDRESS.
+
+Weight 0 lasts until you change it or the instance deregisters cleanly. An instance
+that is down gets the weight when it returns, and one on a drained host when you
+run "witanctl undrain".
 
 This command does not change instances registered through the v3 API, because
 their values belong to the programs that registered them.`,
@@ -49,9 +55,30 @@ their values belong to the programs that registered them.`,
 				case key != "":
 					app.Warnf("Warning: only the instance in v2 was changed. The v3 key %s keeps its weight.", cli.Printable(key))
 				}
+				noteDelay(ctx, app, registry, address, weight)
 				return app.Result(map[string]any{"address": address, "weight": weight}, "%s has weight %d", cli.Printable(address), weight)
 			})
 		},
+	}
+}
+
+// noteDelay says why an instance's new weight has no effect yet, if that is so.
+func noteDelay(ctx context.Context, app *cli.App, r recipe.Registry, instance string, weight int) {
+	name, ok := servicelist.NameOf(client.CleanKey(r.Dir))
+	if !ok || weight == 0 {
+		return
+	}
+	l, _ := servicelist.GetWithDown(ctx, r.Client, name) // it only explains the result
+	matches := func(in service.Instance) bool {
+		return in.API != service.V3 && (in.Address == instance || in.ID == instance)
+	}
+	for _, s := range l.Services {
+		if slices.ContainsFunc(s.Instances, func(in service.Instance) bool { return matches(in) && in.Weight == 0 }) {
+			app.Warnf("The instance's host is drained, so the weight applies after witanctl undrain.")
+		}
+		if slices.ContainsFunc(s.Down, func(in service.Down) bool { return matches(in.Instance) }) {
+			app.Warnf("The instance is down, so the weight applies when it returns.")
+		}
 	}
 }
 

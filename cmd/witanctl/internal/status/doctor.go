@@ -28,6 +28,7 @@ func doctorCommand(app *cli.App) *cobra.Command {
 - TLS, and the expiry of certificates, CAs and revocation lists
 - v3 alarms and the storage quota
 - the entries below /services that you may read, and whether DNS can serve them
+- services that have only down instances, and drained hosts
 - access without credentials, including when only one API has authentication
 - whether all endpoints belong to the same cluster
 - whether each member runs at its stored peer URLs
@@ -94,7 +95,7 @@ func readableServices(ctx context.Context, app *cli.App, c *cli.Cluster, members
 	if anyReady(members) {
 		ctx, cancel := app.Bounded(ctx)
 		defer cancel()
-		err := c.Call(ctx, http.MethodGet, "/v2/services?maxStale=0", nil, &listing)
+		err := c.Call(ctx, http.MethodGet, "/v2/services?maxStale=0&down=true", nil, &listing)
 		if rejected, ok := errors.AsType[*client.Error](err); ok {
 			if open, ok := service.OpenV2In(rejected.Cause); ok && hasV2Instance(ctx, c) { // the list needs a user, but v2's keys do not
 				listing.Skipped = []service.Skipped{open}

@@ -1,0 +1,158 @@
+package httpapi_test
+
+import (
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
+	"github.com/witan-kv/witan/openapi/client/recipe"
+)
+
+func TestDrainedHosts(t *testing.T) {
+	onInstanceRoutes(t, map[string]func(instanceRoutes){
+		"weights": instanceRoutes.drainedWeights, "refusals": instanceRoutes.drainRefusals, "races": instanceRoutes.drainRaces,
+		"registry": instanceRoutes.drainedRegistry, "many": instanceRoutes.drainOfMany,
+	})
+}
+
+func (x instanceRoutes) register(path string, weight int) {
+	x.t.Helper()
+	x.expect("PUT "+path+"?ttl=600", fmt.Sprintf(`{"weight":%d}`, weight), 201, "")
+}
+
+// beforeNextWrite runs f once, between the read and the write of the next request.
+func (x instanceRoutes) beforeNextWrite(f func()) {
+	var done atomic.Bool
+	x.member.beforeWrite.Store(new(func() {
+		if !done.Swap(true) {
+			f()
+		}
+	}))
+}
+
+func (x instanceRoutes) drainedWeights() {
+	x.register("web/a:1", 3)
+	x.register("web/a:2", 0)
+	x.register("web/ab:1", 1)
+	x.expect("PUT web/a:3/down", `{"reason":"sick","weight":4}`, 200, "")
+	x.expect("PUT web/a:4?ttl=3", `{"weight":5}`, 201, "")
+	x.request("PUT /v2/drains/a", `{"reason":"new disk"}`, 200, `"address":"a:1","weight":3`)
+	x.expect("GET web/a:1", "", 200, `"weight":0,"tags":[],"meta":{},"ttl":`)
+	x.request("PUT /v2/drains/a", "", 200, `"reason":"new disk"`)
+
+	// Instances that return, restart, are new or move to the host are drained too.
+	x.register("web/a:3", 4)
+	x.expect("DELETE web/a:1", "", 200, "")
+	x.register("web/a:1", 6)
+	x.register("db/a:5", 7)
+	x.expect("PUT db/moves?ttl=600", `{"address":"b:1","weight":8}`, 201, "")
+	x.expect("PATCH db/moves", `{"address":"a:6"}`, 200, `"weight":0`)
+	x.expect("PATCH db/moves", `{"address":"b:1"}`, 200, `"weight":8`)
+	x.expect("PATCH db/a:5", `{"weight":9}`, 200, `the host a is drained`)
+	x.register("db/a:7", 2)
+	x.expect("PATCH db/a:7", `{"weight":0}`, 200, "")
+	time.Sleep(5 * time.Second)
+	l := x.expectStates("db/a:5=0 db/a:7=0 db/moves=8 web/a:1=0 web/a:2=0 web/a:3=0 web/ab:1=1 web/a:4=0(stopped renewing)")
+	if len(l.Drains) != 1 || l.Drains[0].Host != "a" || l.Drains[0].Reason != "new disk" {
+		x.t.Errorf("the drains are %v", l.Drains)
+	}
+
+	x.request("DELETE /v2/drains/a", "", 200, `"address":"a:4","weight":5,"down":true`)
+	x.expect("PUT web/a:4", "", 201, "")
+	x.expectStates("db/a:5=9 db/a:7=0 db/moves=8 web/a:1=6 web/a:2=0 web/a:3=4 web/a:4=5 web/ab:1=1")
+	x.request("DELETE /v2/drains/a", "", 404, "not drained")
+	x.request("GET /v2/keys/services/_drained", "", 404, "")
+}
+
+func (x instanceRoutes) drainRefusals() {
+	x.register("web/a:1", 1)
+	x.register("web/b:1", 0)
+	x.register("db/[fd00::1]:1", 1)
+	x.request("PUT /v2/drains/c", "", 404, "no instance is registered")
+	x.request("PUT /v2/drains/a", "", 409, "no serving instance left: web;")
+	for _, host := range []string{"a:1", "[fd00::1]", "..", "a%2Fb", "a?force=true"} {
+		x.request("PUT /v2/drains/"+host, "", 400, `"cause"`)
+	}
+	for _, body := range []string{"reason=x", `{"forse":true}`, `{"reason":"a\nb"}`, `{} {}`} {
+		x.request("PUT /v2/drains/a", body, 400, `"cause"`)
+	}
+	if l := x.expectStates("db/[fd00::1]:1=1 web/a:1=1 web/b:1=0"); len(l.Drains) > 0 {
+		x.t.Errorf("the drains are %v", l.Drains)
+	}
+	x.request("PUT /v2/drains/b", "", 200, "") // it takes nothing away
+	x.request("PUT /v2/drains/c", `{"force":true}`, 200, "")
+	x.request("PUT /v2/drains/fd00::1", `{"force":true}`, 200, "")
+
+	space := apitest.AwaitV3(x.t, x.member.Node)
+	putService(x.t, space, "/web/here", `{"address":"a:2"}`, 0)
+	x.request("PUT /v2/drains/a", "", 409, "no serving instance left")
+	putService(x.t, space, "/web/there", `{"address":"d:2"}`, 0)
+	x.request("PUT /v2/drains/a", "", 409, "still get traffic: /services/web/here;")
+	x.expectStates("db/[fd00::1]:1=0 web/a:1=0 web/b:1=0 web/here=1 web/there=1")
+
+	apitest.AddUser(x.t, x.member, "web", "/services/*", "/services/web/*")
+	apitest.AddUser(x.t, x.member, "hosts", "/services/*", "/services/_drained/*")
+	apitest.AddUser(x.t, x.member, "operator", "", "/services/*")
+	apitest.EnableAuth(x.t, x.member)
+	for _, user := range [][]string{nil, {apitest.Basic("web:pw")}, {apitest.Basic("hosts:pw")}} {
+		x.request("PUT /v2/drains/e", `{"force":true}`, 401, "", user...)
+		x.request("DELETE /v2/drains/a", "", 401, "", user...)
+	}
+	x.request("PUT /v2/drains/e", `{"force":true}`, 200, `"user":"operator"`, apitest.Basic("operator:pw"))
+	x.request("DELETE /v2/drains/a", "", 200, `"instances":[]`, apitest.Basic("operator:pw"))
+}
+
+func (x instanceRoutes) drainRaces() {
+	x.register("web/a:1", 1)
+	x.register("web/b:1", 1)
+	x.beforeNextWrite(func() { x.request("PUT /v2/drains/b", "", 200, "") })
+	x.request("PUT /v2/drains/a", "", 409, "no serving instance left")
+
+	x.beforeNextWrite(func() { x.request("DELETE /v2/drains/b", "", 200, "") })
+	x.register("web/b:2", 2)
+	x.beforeNextWrite(func() { x.register("web/a:2", 3) })
+	x.request("PUT /v2/drains/a", "", 200, "")
+	x.beforeNextWrite(func() { x.request("PUT /v2/drains/c", `{"force":true}`, 200, "") })
+	x.register("web/c:1", 4)
+	x.expectStates("web/a:1=0 web/a:2=0 web/b:1=1 web/b:2=2 web/c:1=0")
+
+	x.beforeNextWrite(func() { x.register("web/a:3", 5) })
+	x.request("DELETE /v2/drains/a", "", 200, "")
+	x.expectStates("web/a:1=1 web/a:2=3 web/a:3=5 web/b:1=1 web/b:2=2 web/c:1=0")
+}
+
+// A running registration sees the drain's 0, and asks for it when it returns.
+func (x instanceRoutes) drainedRegistry() {
+	sick := &recipe.Failure{Reason: "sick"}
+	report := x.checked("web", "a:1", 3)
+	report(nil)
+	x.request("PUT /v2/drains/a", `{"force":true}`, 200, "")
+	report(sick)
+	report(nil)
+	x.expectStates("web/a:1=0")
+	report(sick)
+	x.request("DELETE /v2/drains/a", "", 200, "")
+	report(nil)
+	x.expectStates("web/a:1=3")
+}
+
+func (x instanceRoutes) drainOfMany() {
+	const n = 450 // more than one batch has
+	for i := range n {
+		setKey(x.t, x.member, fmt.Sprint("/services/web/a:", i+1), "")
+	}
+	for _, step := range []struct {
+		method, body string
+		weight       int
+	}{{"PUT", `{"force":true}`, 0}, {"DELETE", "", 1}} {
+		x.request(step.method+" /v2/drains/a", step.body, 200, "")
+		l, _ := listServices(x.t, x.address, "")
+		for _, in := range l.Services[0].Instances {
+			if in.Weight != step.weight || in.TTL != 0 {
+				x.t.Fatalf("after %s: %+v", step.method, in)
+			}
+		}
+	}
+}
