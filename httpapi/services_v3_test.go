@@ -61,7 +61,7 @@ func TestServicesOfBothAPIsUnderAuth(t *testing.T) {
 		setKey(t, m, "/services/"+key, "h:2")
 	}
 	for _, key := range []string{"/app/a", "/app/b/deep", "/app-2/\xff", "/app/_hidden", "/_hidden/a", "0", "/db/b"} {
-		putService(t, space, key, "h:3", 0)
+		putService(t, space, key, `{"address":"h:3"}`, 0)
 	}
 	m.ChangeV3(v3auth.Command{Op: v3auth.OpGrantPermission, Role: "app", Permission: v3auth.Permission{Key: []byte("/services/app/a"), Read: true}})
 	at := map[string]string{}
@@ -146,12 +146,12 @@ func TestServicesLongPollMissesNoChangeOfV3(t *testing.T) {
 				t.Errorf("got %q after %v, want %q", got, waited, want)
 			}
 		}
-		putService(t, space, "/web/a", "a:1", 0)
+		putService(t, space, "/web/a", `{"address":"a:1"}`, 0)
 		time.Sleep(time.Second)
 		expect("v3:web/a", true)
 
 		for _, key := range []string{"/web/a", "/web/_hidden", "/web-2/a", "/db/a"} {
-			putService(t, space, key, "a:1", 0)
+			putService(t, space, key, `{"address":"a:1"}`, 0)
 		}
 		expect("v3:web/a", false)
 
@@ -164,7 +164,7 @@ func TestServicesLongPollMissesNoChangeOfV3(t *testing.T) {
 		}
 		expect("v3:web/a", true) // the lease expires
 
-		putService(t, space, "/web/c", "c:1", 0)
+		putService(t, space, "/web/c", `{"address":"c:1"}`, 0)
 		if _, err := space.Compact(t.Context(), &pb.CompactionRequest{Revision: putService(t, space, "/db/a", "", 0)}); err != nil {
 			t.Fatal(err)
 		}
@@ -179,7 +179,7 @@ func TestServicesLongPollMissesNoChangeOfV3(t *testing.T) {
 			putService(t, space, "/web/c", "web3", lease)
 			expect(map[int64]string{0: "v3:web/a !v3:/services/web/c", 2: "v3:web/a v3:web/c"}[lease], true)
 		}
-		putService(t, space, "/web/c", "c:1", 0)
+		putService(t, space, "/web/c", `{"address":"c:1"}`, 0)
 
 		m.SetUnified(false)
 		expect("", true)

@@ -46,7 +46,7 @@ func TestServicesCanBeFollowedWithViewAlone(t *testing.T) {
 		expect("v2:web/a v2:web/b", true)
 		apitest.Expect(t, member, "DELETE /v2/keys/services/web/a", "", 200, "")
 		expect("v2:web/b", true)
-		putService(t, space, "/web/c", "c:1", 0)
+		putService(t, space, "/web/c", `{"address":"c:1"}`, 0)
 		expect("v2:web/b v3:web/c", true)
 
 		first, _ := listBothAPIs(t, member, "/web")

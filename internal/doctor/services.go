@@ -20,7 +20,7 @@ func (f Findings) WithServices(l service.Listing) Findings {
 	if first := slices.IndexFunc(l.Skipped, service.Skipped.IsSetting); first >= 0 {
 		f.add(Note, fmt.Sprintf("v3 keys without a lease or a plain address (%d) are left out of the services, such as %s",
 			len(l.Skipped)-len(mistakes), shell.Printable(l.Skipped[first].Key)),
-			`If these keys are settings, do nothing. If one is a service instance, attach a lease to it or set its value to HOST:PORT. GET /v2/services lists these keys as "skipped".`)
+			`If these keys are settings, do nothing. If one is a service instance, attach a lease to it or set its value to {"address":"HOST:PORT"}. GET /v2/services lists these keys as "skipped".`)
 	}
 	if l.HidesV3() {
 		f.add(Note, service.HiddenV3, `If you register instances in v3, see docs/services.md, "Both APIs".`)
@@ -68,6 +68,18 @@ func (f Findings) WithUnpublished(n int) Findings {
 			"To preview the effect of publishing these keys as service instances, run witanctl unify.")
 	}
 	return f
+}
+
+// WithUnlisted adds the v3 keys that members of 0.11.0 list as instances, and later releases do not. f is not changed.
+func (f Findings) WithUnlisted(keys []string) Findings {
+	if len(keys) == 0 {
+		return f
+	}
+	f = slices.Clone(f)
+	f.add(Warning, fmt.Sprintf("the upgrade to 0.12.0 unlists the v3 instances that have no lease and no JSON with an address (%d): %s",
+		len(keys), shell.Printable(strings.Join(keys, " "))),
+		`Before you upgrade, change the value of each real instance to {"address":"HOST:PORT"}, or attach a lease. If a key is a setting, do nothing.`)
+	return f.sorted()
 }
 
 // firstFew returns the items that get a finding of their own, and the number of the others, which is never 1.

@@ -113,14 +113,14 @@ func (s Skipped) IsOpen() bool {
 }
 
 // ErrSetting is why a v3 key is no instance. It quotes nothing of the value, which may be a secret.
-var ErrSetting = errors.New("it has no lease, and its value is not plainly an address; if it is an instance, attach a lease or write HOST:PORT")
+var ErrSetting = errors.New(noLease + `, and its value is not a JSON object with a plain address; ` +
+	`if it is an instance, attach a lease or write {"address":"HOST:PORT"}`)
 
-// ErrDoubtful is like ErrSetting, for a key that may well be meant as an instance.
-var ErrDoubtful = errors.New("it has no lease, and may be a host name or a setting; if it is an instance, attach a lease or write HOST:PORT; " +
-	"if it is a setting, move it below /services/NAME/_config/")
+// noLease begins ErrSetting in every release.
+const noLease = "it has no lease"
 
 // IsSetting reports whether the key is taken for a setting, which is usually no mistake.
-func (s Skipped) IsSetting() bool { return s.Reason == ErrSetting.Error() }
+func (s Skipped) IsSetting() bool { return strings.HasPrefix(s.Reason, noLease) }
 
 // Listing is services in the order of their names. It has every change up to Index.
 type Listing struct {

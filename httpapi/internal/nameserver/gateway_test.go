@@ -118,7 +118,7 @@ func TestGatewayMissesNoChange(t *testing.T) {
 			p.expect(after, want)
 		}
 
-		putV3("cache/a", "10.0.0.3:80")
+		putV3("cache/a", `{"address":"10.0.0.3:80"}`)
 		if _, err := m.Do(t.Context(), store.Command{Op: store.OpDelete, Key: store.ParseKey("/services/db"), Recursive: true}, 0); err != nil {
 			t.Fatal(err)
 		}
@@ -127,7 +127,7 @@ func TestGatewayMissesNoChange(t *testing.T) {
 
 		p.confirmAfter = time.Second
 		m.set(t, "db/a", "10.0.0.2:80")
-		putV3("cache/b", "10.0.0.3:81")
+		putV3("cache/b", `{"address":"10.0.0.3:81"}`)
 		p.expect("changes that a quorum confirms", "[cache db]")
 		for _, key := range []string{"/a", "/b", "/c", "/d"} { // in all groups
 			if _, err := m.Do(t.Context(), store.Command{Op: store.OpSet, Key: store.ParseKey(key)}, 0); err != nil {
@@ -137,7 +137,7 @@ func TestGatewayMissesNoChange(t *testing.T) {
 		}
 		p.confirmAfter = 0
 
-		for i, write := range []func(){func() { m.set(t, "web/b", "10.0.0.4:80") }, func() { putV3("web/c", "10.0.0.5:80") }} {
+		for i, write := range []func(){func() { m.set(t, "web/b", "10.0.0.4:80") }, func() { putV3("web/c", `{"address":"10.0.0.5:80"}`) }} {
 			simtest.Partition([]*simtest.Host{c.Host(2)}, []*simtest.Host{c.Host(0), c.Host(1)})
 			time.Sleep(10 * time.Second) // for elections
 			write()
@@ -159,7 +159,7 @@ func TestGatewayMissesNoChange(t *testing.T) {
 		}
 		expectAt(0, "a cut in v2's history", "all")
 
-		putV3("cache/a", "10.0.0.7:80")
+		putV3("cache/a", `{"address":"10.0.0.7:80"}`)
 		putV3("_hidden", "")
 		if _, err := space.Compact(t.Context(), &pb.CompactionRequest{Revision: putV3("_hidden", "")}); err != nil {
 			t.Fatal(err)

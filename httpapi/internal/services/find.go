@@ -72,20 +72,24 @@ func v3KeyAt(at v3kv.Cursor) (v3Key, error) {
 	return v3Key{at.Key(), value, at.KeyValue().Lease != 0}, err
 }
 
-func (k v3Key) isInstance() bool { return k.check() == nil }
+func (k v3Key) isInstance() bool {
+	id, ok := k.id()
+	_, err := v3instance.Parse(id, string(k.value), k.leased)
+	return ok && err == nil
+}
 
-func (k v3Key) isDoubtful() bool { return !k.leased && errors.Is(k.check(), service.ErrDoubtful) }
+// isEvidence reports whether k shows that the cluster keeps services in v3.
+func (k v3Key) isEvidence() bool {
+	id, ok := k.id()
+	return ok && v3instance.Resembles(id, string(k.value), k.leased)
+}
 
 var errNoInstanceKey = errors.New("an instance is " + v3Root + "NAME/ID")
 
-// check returns why k is no instance, or nil.
-func (k v3Key) check() error {
+// id returns the ID in the key, and whether an instance can have that key.
+func (k v3Key) id() (id string, ok bool) {
 	name, id, shown := allOfV3.splitV3(k.key)
-	if !shown || id == "" || service.CheckName(name) != nil || isV3Dir(k.key, k.value) {
-		return errNoInstanceKey
-	}
-	_, err := v3instance.Parse(id, string(k.value), k.leased)
-	return err
+	return id, shown && id != "" && service.CheckName(name) == nil && !isV3Dir(k.key, k.value)
 }
 
 // isV3Dir reports whether a key stands for a directory, as it does for templates.

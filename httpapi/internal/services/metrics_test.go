@@ -47,11 +47,11 @@ func TestMetricsShowDeadServices(t *testing.T) {
 		f.must(f.space.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{ID: 1, TTL: 3}))
 		f.put("/services/web/b", "b:1", 1)
 		f.put("/services/db/a", "db1", 1)
-		f.put("/services/cache/image", "redis:7", 0)
-		f.put("/services/mail/timeout", "30s", 0)
+		f.put("/services/cache/a", `{"address":"cache:1"}`, 0)
+		f.put("/services/mail/image", "postfix:3", 0)
 		expect("cache=1 db=1 web=2", "down=0 up=3")
 
-		f.put("/services/cache/image", "none", 0)
+		f.put("/services/cache/a", "none", 0)
 		time.Sleep(6 * time.Second)
 		expect("db=0 web=0", "down=2 up=0")
 		f.must(f.Do(t.Context(), store.Command{Op: store.OpDelete, Key: store.ParseKey("/services/web"), Recursive: true}, 0))
@@ -63,13 +63,13 @@ func TestMetricsShowDeadServices(t *testing.T) {
 		// A retired service may keep its settings, and counts while it has instances.
 		f.must(f.Do(t.Context(), store.Command{Op: store.OpSet, Key: store.ParseKey("/services/old/_config/port")}, 0))
 		f.put("/services/_retired/old", "yes", 0)
-		f.put("/services/db/a", "db1:1", 0)
+		f.put("/services/db/a", `{"address":"db1:1"}`, 0)
 		expect("db=1 zoo=0", "down=1 up=1")
 		f.put("/services/db/a", "none", 0)
 
 		f.put("/services/\xff/", "", 0)
 		for i := range 510 {
-			f.put(fmt.Sprint("/services/s", i, "/a"), "a:1", 0)
+			f.put(fmt.Sprint("/services/s", i, "/a"), `{"address":"a:1"}`, 0)
 		}
 		if got := asRoot(); !strings.HasSuffix(got, " zoo=0 down=1 up=11") {
 			t.Errorf("beyond the limit: %s", got)
@@ -81,7 +81,7 @@ func TestMetricsOfAnOpenV2NameNoServiceOfV3(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		f := start(t, "v2")
-		f.put("/services/db/a", "db1:1", 0)
+		f.put("/services/db/a", `{"address":"db1:1"}`, 0)
 		f.must(f.Do(t.Context(), store.Command{Op: store.OpSet, Key: store.ParseKey("/services/web/a:1")}, 0))
 		if got := f.scraper("")(); got != "down=0 up=1" {
 			t.Error(got)

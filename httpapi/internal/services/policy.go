@@ -41,7 +41,7 @@ type Policy struct {
 
 	// While v2 is open and v3's roles are no evidence, watcher follows v3's instances until one has a lease.
 	watcher  v3kv.Watcher
-	unleased string // the key of an instance without a lease, or "" if there is none
+	unleased string // a key without a lease that resembles an instance, or "" if there is none
 	leased   string // the key of an instance with a lease; it protects the services until Run has added service.MarkerRole
 }
 
@@ -132,7 +132,7 @@ func (p *Policy) pollV3(ctx context.Context) (leased string, err error) {
 	var gone bool
 	for _, e := range events {
 		switch k := (v3Key{string(e.Kv.Key), e.Kv.Value, e.Kv.Lease != 0}); {
-		case e.Type != mvccpb.PUT || !k.isInstance():
+		case e.Type != mvccpb.PUT || !k.isEvidence():
 			gone = gone || k.key == p.unleased
 		case k.leased:
 			return k.key, nil
@@ -141,7 +141,7 @@ func (p *Policy) pollV3(ctx context.Context) (leased string, err error) {
 		}
 	}
 	if gone {
-		p.unleased, err = findV3(ctx, p.source, v3Key.isInstance)
+		p.unleased, err = findV3(ctx, p.source, v3Key.isEvidence)
 	}
 	return "", err
 }
@@ -158,10 +158,10 @@ func (p *Policy) watchV3(ctx context.Context) (leased string, err error) {
 		return "", err
 	}
 	leased, err = findV3(ctx, p.source, func(k v3Key) bool {
-		if p.unleased == "" && !k.leased && k.isInstance() {
+		if p.unleased == "" && !k.leased && k.isEvidence() {
 			p.unleased = strings.Clone(k.key)
 		}
-		return k.leased && k.isInstance()
+		return k.leased && k.isEvidence()
 	})
 	if p.watcher = watcher; err == nil {
 		p.wake.Wake() // a watcher wakes Run only after its first Poll

@@ -26,7 +26,6 @@ const (
 func (p *Policy) Run(ctx context.Context, log zerolog.Logger) {
 	defer p.guard.OnChange(p.wake.Wake)()
 	defer p.reset()
-	p.warnOfDoubtful(ctx, log)
 	var nextSearch time.Time
 	for ctx.Err() == nil {
 		r := allRights(p.guard)
@@ -67,17 +66,6 @@ func (p *Policy) mark(ctx context.Context, log zerolog.Logger) {
 	}
 	if _, err := p.guard.V3Users().ChangeFlatAuth(ctx, &v3auth.Command{Op: v3auth.OpAddRole, Role: service.MarkerRole}, nil); err == nil {
 		log.Info().Str("role", service.MarkerRole).Str("key", key).Msg("added a v3 role to record that the cluster keeps services in v3")
-	}
-}
-
-// warnOfDoubtful logs the first key that may be a lost instance. Once at the start is enough, because only an upgrade
-// can take such a key out of a service; doctor finds those that are written later.
-func (p *Policy) warnOfDoubtful(ctx context.Context, log zerolog.Logger) {
-	if !p.guard.Unified() {
-		return
-	}
-	if key, _ := findV3(ctx, p.source, v3Key.isDoubtful); key != "" {
-		log.Warn().Str("key", key).Str("reason", service.ErrDoubtful.Error()).Msg("a v3 key that may be an instance is not served")
 	}
 }
 

@@ -34,7 +34,6 @@ type fixture struct {
 	config   httpapi.Config
 	members  []string
 	warnings atomic.Int32
-	doubts   atomic.Int32
 }
 
 func start(t *testing.T, unprotected string) *fixture {
@@ -54,9 +53,6 @@ func start(t *testing.T, unprotected string) *fixture {
 func (f *fixture) Write(line []byte) (int, error) {
 	if strings.Contains(string(line), "left out of the services") {
 		f.warnings.Add(1)
-	}
-	if strings.Contains(string(line), "may be an instance is not served") {
-		f.doubts.Add(1)
 	}
 	return len(line), nil
 }
@@ -182,18 +178,14 @@ func TestOpenV3CountsUntilV2KeepsServices(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		f := start(t, "v3")
-		f.put("/services/db/primary", "db.corp", 0)
-		time.Sleep(time.Second)
 		f.serve(1)
 		do := func(op store.Op, key string) error {
 			_, err := f.Do(t.Context(), store.Command{Op: op, Key: store.ParseKey(key), Recursive: op == store.OpDelete}, 0)
 			return err
 		}
-		f.put("/services/web/a", openAddress, 0)
+		f.put("/services/web/a", `{"address":"`+openAddress+`"}`, 0)
 		apitest.AddUser(t, f, "dns", "/services/*", "")
-		if f.expect("with a reader in v2", true); f.doubts.Load() == 0 {
-			t.Error("a server has started without a warning about db.corp")
-		}
+		f.expect("with a reader in v2", true)
 		f.expectWake(func() error { return do(store.OpSet, "/services/db/db1:1") })
 		f.must(nil, do(store.OpDelete, "/services/db/db1:1"))
 		f.expect("with an empty directory", false)

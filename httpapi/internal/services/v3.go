@@ -114,7 +114,7 @@ func (c *collector) addV3Key(at v3kv.Cursor, name, id string) error {
 	}
 	text, leased := string(value), at.KeyValue().Lease != 0
 	in, err := v3instance.Parse(id, text, leased)
-	if !isDir && (errors.Is(err, service.ErrSetting) || errors.Is(err, service.ErrDoubtful)) { // settings alone make no service
+	if !isDir && errors.Is(err, service.ErrSetting) { // settings alone make no service
 		return c.skip(key, err.Error())
 	}
 	if len(c.Services) == 0 || c.Services[len(c.Services)-1].Name != name {
