@@ -108,6 +108,9 @@ func bind(cmd *cobra.Command, app *cli.App, o *options) {
 		if err := c.checkFlags(from); err != nil {
 			return err
 		}
+		if c.follow {
+			app.KeepRunning()
+		}
 		to := app.Connection
 		if len(toEndpoints) > 0 {
 			to.Endpoints, to.DiscoverySRV = toEndpoints, ""
