@@ -13,7 +13,7 @@ import (
 func TestDrainedHosts(t *testing.T) {
 	onInstanceRoutes(t, map[string]func(instanceRoutes){
 		"weights": instanceRoutes.drainedWeights, "refusals": instanceRoutes.drainRefusals, "races": instanceRoutes.drainRaces,
-		"registry": instanceRoutes.drainedRegistry, "many": instanceRoutes.drainOfMany,
+		"registry": instanceRoutes.drainedRegistry, "many": instanceRoutes.drainOfMany, "pruning": instanceRoutes.pruning,
 	})
 }
 
@@ -154,5 +154,15 @@ func (x instanceRoutes) drainOfMany() {
 				x.t.Fatalf("after %s: %+v", step.method, in)
 			}
 		}
+	}
+}
+
+func (x instanceRoutes) pruning() {
+	x.register("web/a:1", 1)
+	x.expect("PUT db/a:2/down", `{"reason":"sick"}`, 200, "")
+	x.request("PUT /v2/drains/a", `{"force":true}`, 200, "")
+	x.request("PUT /v2/settings/services?prune=true&hidden=true", `{"web":{"b":"b:1"}}`, 200, "", "Content-Type: application/json")
+	if l := x.expectStates("db/a:2=1(sick) web/b=1"); len(l.Drains) != 1 {
+		x.t.Errorf("the drains are %v", l.Drains)
 	}
 }

@@ -38,6 +38,8 @@ func TestV3TreeScripts(t *testing.T) { runScripts(t, "v3trees/*", "--max-txn-ops
 
 func TestDrain(t *testing.T) { runScripts(t, "drain") }
 
+func TestServiceState(t *testing.T) { runScripts(t, "servicestate") }
+
 func TestRestore(t *testing.T) { runScripts(t, "restore", "--snapshot-format", "etcd") }
 
 func TestUsers(t *testing.T) { runScripts(t, "users", "--bcrypt-cost", "4") }

@@ -87,6 +87,10 @@ func Find(ctx context.Context, source Source, r Request) (*Change, error) {
 func (c *Change) mayRead(e changelist.Edit) bool { return c.MayRead == nil || c.MayRead(e) }
 
 func (c *Change) addRow(byKey map[string]*edit, row changelist.Row) error {
+	row, onlyState := c.spareServiceState(row)
+	if onlyState {
+		return nil
+	}
 	if len(row.Edits) == 0 && len(row.Expiring) > 0 { // expiring keys alone do not count as a change
 		return c.addExpiring(row)
 	}

@@ -5,6 +5,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/witan-kv/witan/internal/contender"
+	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/internal/undo"
 )
 
@@ -15,7 +16,7 @@ import (
 //   - The request has prune=true. Sending back the "values" of a GET must change nothing, so what they leave out
 //     stays: hidden keys, keys that are not UTF-8, and empty directories that are not in the way.
 //
-// Neither removes the contenders of a lock or an election.
+// Neither removes the contenders of a lock or an election, or what members record about services.
 
 // settingsRemovals says which of the present nodes a PUT removes.
 type settingsRemovals struct {
@@ -52,6 +53,8 @@ func (p *settingsPut) discards(n undo.Node, prune, emptied bool) bool {
 	inList := p.document.isInList(n.Key)
 	switch wanted := p.document.nodes[n.Key]; {
 	case !inList && !prune:
+		return false
+	case service.IsStateKey(n.Key) && !service.IsStateKey(p.dir.String()):
 		return false
 	case wanted != nil:
 		return wanted.Dir != n.Dir

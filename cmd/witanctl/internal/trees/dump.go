@@ -11,6 +11,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -21,7 +22,8 @@ func dumpCommand(app *cli.App) *cobra.Command {
 		Use:   "dump [DIR]",
 		Short: "Export a tree as JSON or YAML, which load can import",
 		Long: `Print a consistent snapshot of a tree, including TTLs, empty directories and
-hidden keys. Values that are not valid UTF-8 are encoded in base64.
+hidden keys, except the records of service instances that are down. Values that
+are not valid UTF-8 are encoded in base64.
 
 A v3 dump lists each key under its exact name, with its lease and the lease's
 remaining seconds. Keys that are not valid UTF-8 are also encoded in base64.`,
@@ -58,6 +60,9 @@ func dump(ctx context.Context, app *cli.App, s kvclient.Client, w *treefile.Dump
 	index, err := s.Walk(ctx, root, kvclient.WalkOptions{At: at, Hidden: true, TTLs: true, MarkContenders: true, Unknown: &unknown}, func(n treefile.Node) error {
 		if err := whole(); err != nil {
 			return err
+		}
+		if s.Layout() == treefile.V2 && service.IsDownKey(n.Key) {
+			return nil
 		}
 		found = found || !n.Dir
 		return ordered.Add(n.Key, n.Value, n)

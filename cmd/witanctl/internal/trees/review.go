@@ -54,6 +54,7 @@ func (r *review) run(ctx context.Context, s kvclient.Client, wanted *treefile.Tr
 			r.app.Warnf("Left %s alone, apart from any settings in it; to roll back a queue or a topic, name its directory.", dir)
 		}
 	}
+	p.LeaveServiceState(!r.ownPast)
 	if r.leaveExpiring {
 		left, err := p.LeaveExpiring(ctx, s)
 		if err != nil {

@@ -12,3 +12,9 @@ const LAYOUT = [
 
 /** @type {(key: string) => boolean} whether a key with a value is part of a queue or a topic */
 export const fitsLayout = (key) => LAYOUT.some((pattern) => pattern.test(key));
+
+/** @type {(key: string) => boolean} a copy of service.IsDownKey */
+export const isDownKey = (key) => /^\/services\/[^_/][^/]*\/_down(\/|$)/.test(key);
+
+/** @type {(key: string) => boolean} a copy of service.IsStateKey: down records and drains describe the present */
+export const isServiceState = (key) => isDownKey(key) || /^\/services\/_drained(\/|$)/.test(key);

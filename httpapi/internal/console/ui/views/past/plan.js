@@ -7,7 +7,7 @@ import { dirOf } from "../keys/paths.js";
 import { LARGEST_DUMP, below } from "../value/dumpfile.js";
 import { sameValue } from "../value/store.js";
 import { checkNames, readSubtree } from "../value/subtree.js";
-import { SPARED, fitsLayout } from "./layout.js";
+import { SPARED, fitsLayout, isServiceState } from "./layout.js";
 
 /** @typedef {import("../../core/api.js").Api} Api */
 /** @typedef {import("../value/subtree.js").Item} Item */
@@ -42,6 +42,10 @@ export async function readState(api, dir, at, signal) {
       state.unknown.push(...unknown);
       if (api === "v2") checkNames(items);
       for (const item of items) {
+        if (api === "v2" && isServiceState(item.key) && !isServiceState(dir)) {
+          state.inUse.add(dirOf(api, item.key));
+          continue;
+        }
         const spared = sparedDir(item.key);
         if (spared && !item.dir && fitsLayout(item.key)) {
           state.spared.add(spared);

@@ -6,6 +6,7 @@ import { openDialog } from "../../core/dialog.js";
 import { fill, h } from "../../core/dom.js";
 import { formatBytes, formatCount } from "../../core/format.js";
 import { command, saveFile, toast } from "../../core/widgets.js";
+import { isDownKey } from "../past/layout.js";
 import { LARGEST_DUMP, dumpEnd, dumpNode, dumpStart } from "./dumpfile.js";
 import { checkNames, readSubtree } from "./subtree.js";
 
@@ -24,7 +25,8 @@ export function exportDirectory(api, dir) {
     async submit() {
       const parts = [toBytes(dumpStart(api, dir))];
       let keys = 0, size = 0;
-      for await (const { items, position, more } of readSubtree(api, dir)) {
+      for await (const { items: found, position, more } of readSubtree(api, dir)) {
+        const items = found.filter(({ key }) => api !== "v2" || !isDownKey(key));
         if (api === "v2") checkNames(items);
         const part = toBytes((size && items.length ? "," : "") + items.map(dumpNode).join(",") + (more ? "" : dumpEnd(api, position)));
         parts.push(part);
