@@ -25,7 +25,7 @@ import { empty, errorNotice, table } from "../../core/widgets.js";
  * @typedef {object} List
  * @property {string} noun of a row, in the singular
  * @property {string[]} columns
- * @property {(cursor: Cursor, signal: AbortSignal) => Promise<Page<T>>} read
+ * @property {(cursor: Cursor, signal: AbortSignal, refresh: () => void) => Promise<Page<T>>} read
  * @property {(item: T, refresh: () => void) => Child[]} row
  * @property {() => HTMLElement} none
  * @property {(item: T) => string} [nameOf] the after that follows an item, if the server makes the pages
@@ -91,7 +91,7 @@ export function showList(list, q, typed, signal) {
     polling = new AbortController();
     repeat(polling.signal, PAUSE, async (turn) => {
       const began = performance.now();
-      const page = await list.read({ q, ...trail[trail.length - 1] }, turn);
+      const page = await list.read({ q, ...trail[trail.length - 1] }, turn, refresh);
       if (!turn.aborted) draw(page);
       await sleep(Math.min(10 * (performance.now() - began), 30_000), turn); // so that counting a long queue does not occupy the server
     }, (error) => {

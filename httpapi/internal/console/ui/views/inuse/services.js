@@ -3,22 +3,26 @@
 import { fetchJSON } from "../../core/api.js";
 import { printable } from "../../core/bytes.js";
 import { h } from "../../core/dom.js";
-import { formatCount } from "../../core/format.js";
+import { formatCount, formatTime } from "../../core/format.js";
 import { callers, mayBelow } from "../../core/session.js";
 import { badge, empty, field, notice } from "../../core/widgets.js";
 import { looksSecret, mask } from "../value/secrets.js";
+import { ageOf, drainHostButton, drainNotice, mayDrainHosts } from "./drains.js";
 import { select } from "./list.js";
 import { actionButton, alarming, figures, keyLink, noneYet, pageLink, pathOf, readOnly, short, timeLeft } from "./parts.js";
 
 /** @typedef {import("../../core/api.js").Api} Api */
-/** @typedef {{id: string, address: string, weight: number, tags: string[], meta: Record<string, string>, ttl?: number, api?: Api}} Instance */
-/** @typedef {{name: string, instances: Instance[]}} Service */
+/** @typedef {{id: string, address: string, host: string, weight: number, tags: string[], meta: Record<string, string>, ttl?: number, api?: Api, down?: Outage}} Instance */
+/** @typedef {{reason: string, output?: string, since: string}} Outage */
+/** @typedef {Instance & {onDrainedHost: boolean}} Row */
+/** @typedef {import("./drains.js").Drain} Drain */
+/** @typedef {{name: string, instances: Instance[], down?: Instance[]}} Service */
 
 const MOST_SKIPPED = 20;
 
 // Without auth in v2, the list is for the users of v3, even where --unprotected-api opens the keys of v2.
 /** @type {(path: string, signal: AbortSignal) => Promise<any>} */
-const read = (path, signal) => fetchJSON({ path, as: callers.v2.enabled ? "v2" : "v3" }, signal);
+const read = (path, signal) => fetchJSON({ path, query: { down: true }, as: callers.v2.enabled ? "v2" : "v3" }, signal);
 
 /** @type {(instances: Instance[]) => number} */
 const serving = (instances) => instances.filter(({ weight }) => weight > 0).length;
@@ -48,37 +52,77 @@ export const services = {
   id: "services",
   title: "Services",
   list: () => ({
-    noun: "service", filter: "name or address", columns: ["Service", "Instances", "Serving", "Draining"],
-    async read(cursor, signal) {
-      /** @type {{services: Service[], skipped: Skipped}} */
-      const all = await read("v2/services", signal);
-      const items = select(all.services, cursor, ({ name, instances }) => [name, ...instances.map(({ address }) => address)].join("\n"));
-      return { items, below: leftOut(all.skipped) };
+    noun: "service", filter: "name or address", columns: ["Service", "Instances", "Serving", "Draining", "Down"],
+    async read(cursor, signal, refresh) {
+      /** @type {{services: Service[], skipped: Skipped, drains?: Drain[]}} */
+      const { services: all, skipped, drains = [] } = await read("v2/services", signal);
+      all.sort((a, b) => urgency(b) - urgency(a));
+      return {
+        items: select(all, cursor, ({ name, instances, down = [] }) => [name, ...[...instances, ...down].map(({ address }) => address)].join("\n")),
+        above: [...drains.map((drain) => drainNotice(drain, refresh)), ...all.flatMap((one) => evaders(one, drains)).slice(0, MOST_SKIPPED)],
+        below: leftOut(skipped),
+      };
     },
-    row: (/** @type {Service} */ { name, instances }) => [pageLink("services", name), formatCount(instances.length),
-      serving(instances) ? formatCount(serving(instances)) : badge("bad", "0"), alarming("warn", formatCount(instances.length - serving(instances)))],
+    row: (/** @type {Service} */ { name, instances, down = [] }) => [pageLink("services", name), formatCount(instances.length),
+      serving(instances) ? formatCount(serving(instances)) : badge("bad", "0"), alarming("warn", formatCount(instances.length - serving(instances))),
+      alarming("bad", formatCount(down.length))],
     none: () => noneYet("services", "No service is registered", "register web 10.0.0.5:8080"),
   }),
   page: (name) => ({
     noun: "instance", filter: "address or tag", columns: ["Address", "State", "Weight", "TTL", "Tags", ""],
-    async read(cursor, signal) {
-      /** @type {Service & {skipped: Skipped}} */
-      const { instances, skipped } = await read(pathOf("services", name), signal);
+    async read(cursor, signal, refresh) {
+      /** @type {Service & {skipped: Skipped, drains?: Drain[]}} */
+      const { instances, down = [], skipped, drains = [] } = await read(pathOf("services", name), signal);
+      const rows = [...byAddress(down), ...byAddress(instances)].map((one) => ({ ...one, onDrainedHost: drains.some(({ host }) => host === one.host) }));
       return {
-        items: select(byAddress(instances), cursor, (one) => [one.id, one.address, ...one.tags, ...pairs(one)].join("\n")),
-        above: [figures({ Serving: serving(instances), Draining: instances.length - serving(instances) }), readOnly(`/services/${name}`, "drain an instance")],
+        items: select(rows, cursor, (one) => [one.id, one.address, ...one.tags, ...pairs(one)].join("\n")),
+        above: [figures({ Serving: serving(instances), Draining: instances.length - serving(instances), Down: down.length }),
+          ...drains.filter(({ host }) => rows.some((one) => one.host === host)).map((drain) => drainNotice(drain, refresh)),
+          ...evaders({ name, instances }, drains).slice(0, MOST_SKIPPED), readOnly(`/services/${name}`, "drain an instance")],
         below: leftOut(skipped),
       };
     },
-    row: (/** @type {Instance} */ one, refresh) => [
-      [keyLink(one.api ?? "v2", `/services/${name}/${one.id}`, one.address), one.api === "v3" && h("small", {}, " in v3")],
-      badge(one.weight ? "good" : "warn", one.weight ? "Serving" : "Draining"), one.weight, timeLeft(one.ttl),
+    row: (/** @type {Row} */ one, refresh) => [
+      [keyLink(one.api ?? "v2", `/services/${name}/${one.down ? "_down/" : ""}${one.id}`, one.address), one.api === "v3" && h("small", {}, " in v3")],
+      stateOf(one), one.weight, !one.down && timeLeft(one.ttl),
       [...one.tags.map((tag) => badge("info", printable(tag))),
         ...Object.entries(one.meta).map(([label, text]) => badge("plain", looksSecret(label, text) ? [short(label), "=", mask()] : short(`${label}=${text}`)))],
-      one.api !== "v3" && mayBelow("v2", "write", `/services/${name}`) && actionButton(weighing(name, one), refresh)],
+      one.api !== "v3" && actions(name, one, refresh)],
     none: () => empty("The service has no instances"),
   }),
 };
+
+/** @type {(service: Service) => number} services with only down instances come first, and then those with some */
+const urgency = ({ instances, down }) => (down ? 1 + Number(serving(instances) === 0) : 0);
+
+/** @type {(instance: Instance) => import("../../core/dom.js").Child} */
+function stateOf({ weight, down }) {
+  if (!down) return badge(weight ? "good" : "warn", weight ? "Serving" : "Draining");
+  return [badge("bad", "Down"), " ", h("small", { title: `Since ${formatTime(new Date(down.since))}` }, `for ${ageOf(down.since)}`),
+    h("div", { class: "reason" }, printable(down.reason)), down.output && h("small", { class: "mono" }, short(down.output))];
+}
+
+/** @type {(service: Service, drains: Drain[]) => HTMLElement[]} a notice for each instance that serves on a drained host */
+const evaders = ({ name, instances }, drains) => instances.filter((one) => one.weight > 0 && drains.some(({ host }) => host === one.host))
+  .map(({ address }) => notice("bad", `The instance ${short(address)} of ${short(name)} gets traffic although its host is drained.`));
+
+/**
+ * @param {string} service
+ * @param {Row} row of v2
+ * @param {() => void} refresh
+ * @returns {HTMLElement | false}
+ */
+function actions(service, row, refresh) {
+  const isHeld = row.onDrainedHost && row.weight === 0; // a new weight would have no effect yet
+  return mayBelow("v2", "write", `/services/${service}`) && h("div", { class: "actions" },
+    !isHeld && actionButton(weighing(service, row), refresh),
+    row.host && !row.onDrainedHost && mayDrainHosts() && drainHostButton(row.host, refresh),
+    row.down && actionButton({
+      action: "Remove", title: `Remove ${short(row.address)}`,
+      content: h("p", {}, "The instance is no longer shown as down, and its weight is forgotten. It can still register again."),
+      call: () => ({ method: "DELETE", path: pathOf("services", service, row.id) }),
+    }, refresh));
+}
 
 /** @typedef {{key: string, reason: string, cause?: string, api?: Api}[]} Skipped */
 
