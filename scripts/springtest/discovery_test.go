@@ -126,9 +126,13 @@ func TestRegistration(t *testing.T) {
 		shop.await(t, "/instances?name=orders", "[http://[::1]:8443, https://orders.example.com:443]")
 		s.run(t, "", "witanctl rm /services/orders/secure")
 
+		// A drain outlasts a change of readiness.
+		s.run(t, "", "witanctl weight orders '[::1]:8443' 0")
 		shop.get(t, "/readiness?state=REFUSING_TRAFFIC")
-		s.awaitInstances(t, "orders")
+		s.run(t, "", "timeout 60 sh -c 'until witanctl services orders | grep \"down.*not ready\"; do sleep 0.1; done'")
 		shop.get(t, "/readiness?state=ACCEPTING_TRAFFIC")
+		s.run(t, "", "timeout 60 sh -c 'until witanctl services orders | grep drained; do sleep 0.1; done'")
+		s.run(t, "", "witanctl weight orders '[::1]:8443' 1")
 		s.awaitInstances(t, "orders", "[::1]:8443")
 
 		must(t, shop.Signal(syscall.SIGTERM))

@@ -6,7 +6,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /** An instance that stays registered until you close it. After an outage, it registers again by itself. */
 public final class Registration implements AutoCloseable {
+    private static final double DOWN_REPORT_SECONDS = 3600; // a member keeps the report for a day
+
     private final Session session;
+    private final String address;
     private final double ttl;
     private final Request request;
     private final Scope scope = new Scope();
@@ -14,8 +17,13 @@ public final class Registration implements AutoCloseable {
     private final AtomicBoolean closed = new AtomicBoolean();
     private final Runnable releaseAtClose = this::close;
 
+    // Guarded by renewing.
+    private Request downReport; // null while the instance is up
+    private double nextReport;
+
     Registration(Session session, String service, String address, InstanceOptions options) {
         this.session = session;
+        this.address = address;
         ttl = options.ttl;
         Map<String, Object> fields = Map.of("address", address, "weight", options.weight, "tags", options.tags, "meta", options.meta);
         request = new Request("PUT", "/v2/services/" + Wire.namePath(service) + "/" + Wire.namePath(address.replace('/', '_')))
@@ -33,6 +41,58 @@ public final class Registration implements AutoCloseable {
         if (!warning.isEmpty()) {
             session.report(new WitanException(warning));
         }
+    }
+
+    /**
+     * Unlists the instance until you call {@link #markUp}, and shows it as down. Unlike {@link #close}, this keeps a
+     * drain. If the request fails, that is reported, and it is repeated in the background.
+     *
+     * @param reason one line without secrets, which everybody who may read the service can see
+     */
+    public void markDown(String reason) {
+        byte[] body = Wire.bytes(new Gson().toJson(Map.of("address", address, "reason", reason)));
+        change(new Request("PUT", request.path() + "/down").withBody(body).asRepeatable());
+    }
+
+    /** Lists the instance again. If the request fails, that is reported, and it is repeated in the background. */
+    public void markUp() {
+        change(null);
+    }
+
+    private void change(Request report) {
+        synchronized (renewing) {
+            if (closed.get()) {
+                return;
+            }
+            downReport = report;
+            nextReport = Double.NEGATIVE_INFINITY;
+            try {
+                sendState(Scope.cleanup());
+            } catch (WitanException e) {
+                session.report(e);
+            }
+        }
+    }
+
+    /** Renews the instance, or reports it as down if that is due. The caller holds renewing. */
+    private void sendState(Scope within) {
+        double timeout = Math.min(Grant.RENEWAL_TIMEOUT * ttl, session.timeout);
+        if (downReport == null) {
+            session.send(request, within, timeout, Time.NEVER).json();
+            return;
+        }
+        if (Time.now() < nextReport) {
+            return;
+        }
+        try {
+            session.send(downReport, within, timeout, Time.NEVER).json();
+        } catch (WitanException e) {
+            if (e.status() != 400) {
+                throw e;
+            }
+            session.release(new Request("DELETE", request.path()).asRepeatable()); // as for a member of 0.11.0
+        }
+        nextReport = Time.now() + DOWN_REPORT_SECONDS;
     }
 
     /**
@@ -58,7 +118,7 @@ public final class Registration implements AutoCloseable {
             scope.sleep(failures == 0 ? interval : Math.min(Time.backoff(failures), interval));
             try {
                 synchronized (renewing) {
-                    session.send(request, scope, Math.min(Grant.RENEWAL_TIMEOUT * ttl, session.timeout), Time.NEVER).json();
+                    sendState(scope);
                 }
                 failures = 0;
             } catch (WitanException e) {

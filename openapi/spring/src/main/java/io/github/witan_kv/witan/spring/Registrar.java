@@ -40,6 +40,7 @@ final class Registrar implements AutoCloseable {
 
     // Only the worker uses these.
     private Registration registration;
+    private boolean isDown;
     private String lastFailure;
 
     Registrar(ApplicationContext context, Client client, WitanProperties.Discovery discovery) {
@@ -92,12 +93,22 @@ final class Registrar implements AutoCloseable {
 
     private void update() {
         boolean isWanted = isReady && !isClosing;
-        if (isWanted && registration == null) {
-            register();
-        } else if (!isWanted && registration != null) {
+        if (registration == null) {
+            if (isWanted) {
+                register();
+            }
+        } else if (isClosing) {
             LOG.info("Deregistering " + service + " from witan");
             registration.close(); // it reports a failure
             registration = null;
+        } else if (isWanted && isDown) {
+            LOG.info("Listing " + service + " in witan again");
+            registration.markUp();
+            isDown = false;
+        } else if (!isWanted && !isDown) { // a deregistration would end a drain
+            LOG.info("Marking " + service + " as down in witan");
+            registration.markDown("not ready");
+            isDown = true;
         }
     }
 
