@@ -99,6 +99,7 @@ func (x instanceRoutes) downReports() {
 	x.expect("PUT web/a/down", `{"reason":"sick","output":"disk full"}`, 200, `"down":{"reason":"sick","output":"disk full","since":"20`)
 	first := x.expectStates("web/a=3(sick)").Services[0].Down[0]
 	x.expect("GET web/a", "", 404, "no instance")
+	x.request("GET /v2/cluster", "", 200, "all instances of the service web are down (1)")
 	x.expect("GET web", "", 200, `"instances":[],"skipped":[]`)
 	x.expect("GET web?down=true&tag=x", "", 200, `"reason":"sick"`)
 	x.expect("GET web?down=true&tag=y", "", 200, `"instances":[],"skipped"`)

@@ -88,3 +88,20 @@ func TestMetricsOfAnOpenV2NameNoServiceOfV3(t *testing.T) {
 		}
 	})
 }
+
+func TestMetricsCountDownInstances(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		f := start(t, "")
+		f.SetAuth(false, true)
+		for id, ttl := range map[string]int64{"a:1": 1, "b:1": 1, "c:1": 600} {
+			f.must(f.Do(t.Context(), store.Command{Op: store.OpSet, Key: store.ParseKey("/services/web/" + id), HasTTL: true, TTL: ttl}, 0))
+		}
+		time.Sleep(6 * time.Second)
+		for user, line := range map[string]string{"root": `witan_service_down_instances{service="web"} 2`, "": "witan_unnamed_down_instances 2"} {
+			s := httpapi.NewServer(f.cluster.Nodes[0], f.config)
+			s.ObserveQueues(user)
+			apitest.ExpectMetric(t, apitest.Run(t, s), line)
+		}
+	})
+}
