@@ -135,9 +135,9 @@ await "nginx's file without the second server" '! grep -F $web2 nginx.conf'
 expect_shares 'web3=60'
 run 'curl -fsS -X DELETE $url/v2/services/web/web3'
 retry 'dig @$dns -p $dns_port web.service.witan | grep -o NXDOMAIN'
-await_log template 'no servers are inside upstream'
 before=$(wc -l <haproxy-load.log)
 await "more requests" '(($(wc -l <haproxy-load.log) > before + 600))'
+assert "nginx's file has kept the last server" 'grep -F $web3 nginx.conf'
 expect_shares 'web3=60'
 
 step "A server registers, and replaces that pool"
