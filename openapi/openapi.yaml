@@ -888,7 +888,7 @@ paths:
   /v2/services/{name}/{id}/down:
     parameters:
       - *serviceName
-      - { name: id, in: path, required: true, description: The ID of the instance., schema: { type: string }, example: a }
+      - { name: id, in: path, required: true, description: The ID of the instance., schema: { type: string }, example: c }
     put:
       tags: [services]
       operationId: markInstanceDown
@@ -918,14 +918,14 @@ paths:
         required: true
         description: The host, as it is in the instances' addresses, without a port or brackets. It is compared as text.
         schema: { type: string }
-        example: 10.0.0.9
+        example: host.example
     put:
       tags: [services]
       operationId: drainHost
       summary: Drain all instances on a host
       x-curl: |
-        $ curl http://127.0.0.1:2379/v2/drains/10.0.0.9 -XPUT -d '{"reason":"new kernel","force":true}'
-        {"host":"10.0.0.9","reason":"new kernel","user":"","since":"…","instances":[]}
+        $ curl http://127.0.0.1:2379/v2/drains/host.example -XPUT -d '{"reason":"new kernel","force":true}'
+        {"host":"host.example","reason":"new kernel","user":"","since":"…","instances":[]}
       description: |
         Every v2 instance on the host gets weight 0, including those that are down or register later, until you end the drain. You need
         write access to `/services/*`. `GET /v2/services?down=true` lists the drains.
@@ -948,14 +948,14 @@ paths:
         '404': { $ref: '#/components/responses/Error' }
         '409': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
-        default: { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/OtherError' }
     delete:
       tags: [services]
       operationId: undrainHost
       summary: End the drain of a host
       x-curl: |
-        $ curl http://127.0.0.1:2379/v2/drains/10.0.0.9 -XDELETE
-        {"host":"10.0.0.9","reason":"new kernel",…}
+        $ curl http://127.0.0.1:2379/v2/drains/host.example -XDELETE
+        {"host":"host.example","reason":"new kernel",…}
       description: The instances get back the weights that they would have without the drain.
       responses:
         '200': *drainResponse
@@ -5158,7 +5158,7 @@ components:
       properties:
         reason: { type: string, maxLength: 256, description: One line for other operators. }
         force: { type: boolean, description: 'Drain even if nothing matches, or if a service would have no serving instance left.' }
-      example: { reason: new kernel }
+      example: { reason: new kernel, force: false }
     DrainResult:
       type: object
       required: [host, reason, user, since, instances]

@@ -372,7 +372,7 @@ type Drain struct {
 	User string `json:"user"`
 }
 
-// DrainRequest Example: {"reason":"new kernel"}
+// DrainRequest Example: {"force":false,"reason":"new kernel"}
 type DrainRequest struct {
 	_ [0]func()
 
@@ -9919,7 +9919,7 @@ type DrainHostResponse struct {
 	// JSON503 the response for an HTTP 503 `application/json` response
 	JSON503 *Unavailable
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Error
+	JSONDefault *OtherError
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *DrainHostResponse200Headers
 	// Headers404 the parsed response headers for an HTTP 404 response
@@ -15654,7 +15654,7 @@ func ParseDrainHostResponse(rsp *http.Response) (*DrainHostResponse, error) {
 		response.JSON503 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Error
+		var dest OtherError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
