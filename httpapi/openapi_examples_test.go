@@ -53,6 +53,8 @@ var exampleNotes = map[string]struct {
 	"v3Authenticate": {rejection: "not enabled"},
 
 	// On a cluster in use, a success would do harm.
+	"drainHost":    {rejection: "no instance is registered"},
+	"undrainHost":  {rejection: "not drained"},
 	"forget":       {rejection: "knows no past"},
 	"addMember":    {rejection: "PORT"},
 	"updateMember": {rejection: "PORT"},

@@ -31,7 +31,9 @@ type countedWatches struct {
 }
 
 func (c *countedWatches) Watch(ctx context.Context, req watch.Request) (*watch.Watcher, cluster.Answer, error) {
-	c.calls.Add(1)
+	if !req.Own {
+		c.calls.Add(1)
+	}
 	return c.member.Watch(ctx, req)
 }
 

@@ -125,9 +125,11 @@ func (c *drainCall) drain(ctx context.Context) (service.DrainResult, error) {
 		}
 		d.Reason = cmp.Or(c.Reason, d.Reason)
 		record := replace(drainedDir.Child(c.host), jsonText(d.DrainRecord), d.node)
-		if err := c.do(ctx, slices.Concat(guards, ops, []store.Command{record})); isConflict(err) {
+		err = c.do(ctx, slices.Concat(guards, ops, []store.Command{record}))
+		if isConflict(err) {
 			continue
-		} else if err != nil {
+		}
+		if err != nil {
 			return service.DrainResult{}, err
 		}
 		recorded = true
@@ -236,9 +238,11 @@ func (c *drainCall) undrain(ctx context.Context) (service.DrainResult, error) {
 		if len(record.Weights) > 0 {
 			last = replace(key, jsonText(record), n)
 		}
-		if err := c.do(ctx, append(ops, last)); isConflict(err) {
+		err = c.do(ctx, append(ops, last))
+		if isConflict(err) {
 			continue
-		} else if err != nil {
+		}
+		if err != nil {
 			return result, err
 		}
 		result.Instances = append(result.Instances, restored...)

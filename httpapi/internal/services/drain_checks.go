@@ -89,7 +89,7 @@ func (c *drainCall) checkV3(l service.Listing) error {
 }
 
 func (c *drainCall) failure(status int, code apierror.V2Code, format string, args ...any) error {
-	return &reply.V2Error{Status: status, Code: code, Message: "The drain is not complete", Cause: fmt.Sprintf(format, args...), Index: c.index}
+	return &reply.V2Error{Status: status, Code: code, Message: "Cannot drain the host", Cause: fmt.Sprintf(format, args...), Index: c.index}
 }
 
 // names lists the first of some services or keys that a caller may read, and counts the others.

@@ -55,15 +55,17 @@ func parseInstanceRequest(r *http.Request) (req instanceRequest, err error) {
 		return req, err
 	}
 	req.key = root.Child(req.name).Child(req.id)
-	body := string(httpserver.ReceivedBody(r))
 	if pattern == route.InstanceDown {
 		req.outage = &service.Outage{}
-		if body, *req.outage, err = service.ParseDownReport(body); err != nil {
-			return req, err
-		}
 	}
 	if err := req.parseQuery(r.URL.RawQuery); err != nil {
 		return req, err
+	}
+	body := string(httpserver.ReceivedBody(r))
+	if req.outage != nil {
+		if body, *req.outage, err = service.ParseDownReport(body); err != nil {
+			return req, err
+		}
 	}
 	switch {
 	case r.Method == http.MethodPut:
