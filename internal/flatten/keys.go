@@ -14,6 +14,8 @@ type Entry struct {
 	Key    string // "/" for the document itself
 	Parent string // the key of the map or list that has it
 	Name   string // as the document spells it
+
+	padded bool // see Naming.ListDigits
 }
 
 // IsDir reports whether e is a map or a list.
@@ -24,12 +26,6 @@ func (e Entry) IsPath() bool { return strings.Contains(e.Name, "/") }
 
 // StoredName returns the name as its key spells it. It differs from Name if cleaning the path has changed it.
 func (e Entry) StoredName() string { return e.Key[len(strings.TrimSuffix(e.Parent, "/"))+1:] }
-
-// IsItemName reports whether the zero Naming gives a name to the items of lists: 0, 1, 2 and so on.
-func IsItemName(name string) bool {
-	position, err := strconv.ParseUint(name, 10, 64)
-	return err == nil && strconv.FormatUint(position, 10) == name
-}
 
 // Naming says how the names of a document become keys. The zero value gives the clean paths of v2.
 type Naming struct {
@@ -43,6 +39,7 @@ func (n Naming) Walk(root Value, visit func(Entry) error) error {
 }
 
 func (n Naming) walk(e Entry, visit func(Entry) error) error {
+	e.padded = n.ListDigits > 1
 	if err := visit(e); err != nil || !e.IsDir() {
 		return err
 	}
