@@ -34,6 +34,7 @@ func (e BatchOpEncoding) Valid() bool {
 // Defines values for BatchOpOp.
 const (
 	BatchOpOpCheck            BatchOpOp = "check"
+	BatchOpOpCheckDir         BatchOpOp = "checkDir"
 	BatchOpOpCompareAndDelete BatchOpOp = "compareAndDelete"
 	BatchOpOpCompareAndSwap   BatchOpOp = "compareAndSwap"
 	BatchOpOpCreate           BatchOpOp = "create"
@@ -47,6 +48,8 @@ const (
 func (e BatchOpOp) Valid() bool {
 	switch e {
 	case BatchOpOpCheck:
+		return true
+	case BatchOpOpCheckDir:
 		return true
 	case BatchOpOpCompareAndDelete:
 		return true
@@ -243,12 +246,15 @@ type BatchOp struct {
 	// Encoding The encoding of `value` and `prevValue`.
 	Encoding *BatchOpEncoding `json:"encoding,omitempty"`
 	Key      string           `json:"key"`
-	Op       BatchOpOp        `json:"op"`
+
+	// Keys Applies to `checkDir`. The number of keys below the directory, at any depth. Hidden keys count. Directories, and the keys of locks and elections, do not.
+	Keys *int64    `json:"keys,omitempty"`
+	Op   BatchOpOp `json:"op"`
 
 	// PrevExist Applies to `check`.
 	PrevExist *bool `json:"prevExist,omitempty"`
 
-	// PrevIndex Applies to `compareAndSwap`, `compareAndDelete` and `check`.
+	// PrevIndex Applies to `compareAndSwap`, `compareAndDelete` and `check`. In a `checkDir`, no key below the directory may have a higher `modifiedIndex`.
 	PrevIndex *int64 `json:"prevIndex,omitempty"`
 
 	// PrevValue Applies to `compareAndSwap`, `compareAndDelete` and `check`. In a `check`, it can be empty.
@@ -372,7 +378,7 @@ type Drain struct {
 	User string `json:"user"`
 }
 
-// DrainRequest Example: {"reason":"new kernel"}
+// DrainRequest Example: {"force":false,"reason":"new kernel"}
 type DrainRequest struct {
 	_ [0]func()
 
@@ -9964,7 +9970,7 @@ type DrainHostResponse struct {
 	// JSON503 the response for an HTTP 503 `application/json` response
 	JSON503 *Unavailable
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Error
+	JSONDefault *OtherError
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *DrainHostResponse200Headers
 	// Headers404 the parsed response headers for an HTTP 404 response
@@ -15699,7 +15705,7 @@ func ParseDrainHostResponse(rsp *http.Response) (*DrainHostResponse, error) {
 		response.JSON503 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Error
+		var dest OtherError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
