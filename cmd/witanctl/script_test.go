@@ -36,6 +36,10 @@ func TestV3Scripts(t *testing.T) { runScripts(t, "v3/*", "--bcrypt-cost", "4") }
 // TestV3TreeScripts runs the commands for many keys on those of v3.
 func TestV3TreeScripts(t *testing.T) { runScripts(t, "v3trees/*", "--max-txn-ops", "8") }
 
+func TestDrain(t *testing.T) { runScripts(t, "drain") }
+
+func TestServiceState(t *testing.T) { runScripts(t, "servicestate") }
+
 func TestRestore(t *testing.T) { runScripts(t, "restore", "--snapshot-format", "etcd") }
 
 func TestUsers(t *testing.T) { runScripts(t, "users", "--bcrypt-cost", "4") }
@@ -54,10 +58,12 @@ func TestOpenGuest(t *testing.T) {
 	runScripts(t, "openguest", "--bcrypt-cost", "4", "--auth-guest", "all")
 }
 
+func TestPasswordRotation(t *testing.T) { runScripts(t, "rotation", "--bcrypt-cost", "4") }
+
 func TestV3Users(t *testing.T) { runScripts(t, "v3users", "--bcrypt-cost", "4") }
 
 // runScripts runs the scripts in testdata that match a pattern. They run in parallel and in any order, so each
-// gets a new member with these flags, whose audit log is the file audit. $DEAD is an address at which
+// gets a new member with these flags, whose audit log is the file audit. $DEAD and $DEAD_PEER are addresses at which
 // nothing listens, and $WITAN and $WITANCTL are the real binaries.
 func runScripts(t *testing.T, pattern string, flags ...string) {
 	t.Parallel()
@@ -72,6 +78,7 @@ func runScripts(t *testing.T, pattern string, flags ...string) {
 		env.Setenv("WITANCTL", witanctl)
 		env.Setenv("WITAN", witan)
 		env.Setenv("DEAD", witantest.FreeAddr(script))
+		env.Setenv("DEAD_PEER", witantest.FreeAddr(script))
 		return nil
 	}
 	testscript.Run(t, params)

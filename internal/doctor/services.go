@@ -12,15 +12,15 @@ import (
 // maxNamed is how many entries or services get a finding of their own. One more counts the rest.
 const maxNamed = 3
 
-// WithServices adds the entries below /services that are not understood, and the services that DNS cannot
-// show in full. They stand apart from Diagnose because they depend on what the caller may read. f is not changed.
+// WithServices adds the entries below /services that are not understood, what is down or drained, and the services that
+// DNS cannot show in full. They stand apart from Diagnose because they depend on what the caller may read. f is not changed.
 func (f Findings) WithServices(l service.Listing) Findings {
 	f = slices.Clone(f)
 	mistakes := slices.DeleteFunc(slices.Clone(l.Skipped), service.Skipped.IsSetting)
 	if first := slices.IndexFunc(l.Skipped, service.Skipped.IsSetting); first >= 0 {
 		f.add(Note, fmt.Sprintf("v3 keys without a lease or a plain address (%d) are left out of the services, such as %s",
 			len(l.Skipped)-len(mistakes), shell.Printable(l.Skipped[first].Key)),
-			`If these keys are settings, do nothing. If one is a service instance, attach a lease to it or set its value to HOST:PORT. GET /v2/services lists these keys as "skipped".`)
+			`If these keys are settings, do nothing. If one is a service instance, attach a lease to it or set its value to {"address":"HOST:PORT"}. GET /v2/services lists these keys as "skipped".`)
 	}
 	if l.HidesV3() {
 		f.add(Note, service.HiddenV3, `If you register instances in v3, see docs/services.md, "Both APIs".`)
@@ -39,6 +39,9 @@ func (f Findings) WithServices(l service.Listing) Findings {
 	if rest > 0 {
 		f.add(Warning, fmt.Sprintf("%d more entries below %s are left out of the services", rest, service.Dir), `GET /v2/services lists them as "skipped".`)
 	}
+
+	f.addDown(l)
+	f.addDrains(l)
 
 	// These are notes, because a cluster may not use DNS, and only a gateway may serve it.
 	const advice = "If clients use DNS, register the service with a name and addresses that are valid in DNS. See docs/dns.md for the rules."
@@ -65,6 +68,18 @@ func (f Findings) WithUnpublished(n int) Findings {
 			"To preview the effect of publishing these keys as service instances, run witanctl unify.")
 	}
 	return f
+}
+
+// WithUnlisted adds the v3 keys that members of 0.11.0 list as instances, and later releases do not. f is not changed.
+func (f Findings) WithUnlisted(keys []string) Findings {
+	if len(keys) == 0 {
+		return f
+	}
+	f = slices.Clone(f)
+	f.add(Warning, fmt.Sprintf("the upgrade to 0.12.0 unlists the v3 instances that have no lease and no JSON with an address (%d): %s",
+		len(keys), shell.Printable(strings.Join(keys, " "))),
+		`Before you upgrade, change the value of each real instance to {"address":"HOST:PORT"}, or attach a lease. If a key is a setting, do nothing.`)
+	return f.sorted()
 }
 
 // firstFew returns the items that get a finding of their own, and the number of the others, which is never 1.

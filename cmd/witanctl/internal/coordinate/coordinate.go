@@ -20,9 +20,12 @@ const (
 	exitLost        = 76
 )
 
-// Commands returns lock, elect, barrier, queue, register, discover and weight.
+// Commands returns lock, elect, barrier, queue, and the commands for services.
 func Commands(app *cli.App) []*cobra.Command {
-	return []*cobra.Command{lockCommand(app), electCommand(app), barrierCommand(app), queueCommand(app), registerCommand(app), discoverCommand(app), weightCommand(app)}
+	return []*cobra.Command{
+		lockCommand(app), electCommand(app), barrierCommand(app), queueCommand(app),
+		registerCommand(app), discoverCommand(app), servicesCommand(app), weightCommand(app), drainCommand(app), undrainCommand(app),
+	}
 }
 
 // nameAnd accepts a name and between least and most further arguments.
@@ -70,9 +73,9 @@ func (f *delayFlag) Set(text string) (err error) {
 
 // printEach connects, and prints a sequence until it fails or the user interrupts it.
 func printEach[T any](ctx context.Context, app *cli.App, show func(T) error, watch func(*client.Client) iter.Seq2[T, error]) error {
-	c, err := app.RetryingClient(ctx)
+	c, err := app.PatientClient(ctx)
 	if err != nil {
-		return err
+		return cli.UnlessInterrupted(ctx, err)
 	}
 	for item, err := range watch(c) {
 		if err == nil {
