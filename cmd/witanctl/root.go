@@ -66,6 +66,7 @@ You can also set global flags through environment variables. For example,
 	addV3(root, app)
 	otherapi.Attach(app, root)
 	cli.WidenDurations(root)
+	cli.RejectRepeats(root)
 	root.SetHelpCommandGroupID("Other")
 	return root
 }

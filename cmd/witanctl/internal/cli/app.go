@@ -46,7 +46,6 @@ func (a *App) Run(ctx context.Context, root *cobra.Command, args []string) int {
 		return a.report(ctx, root, err)
 	}
 	a.rejectUnknownCommands(root)
-	rejectRepeats(root)
 
 	parsed := false // errors before this point are mistakes in the command line
 	root.PersistentPreRunE = func(cmd *cobra.Command, args []string) error {

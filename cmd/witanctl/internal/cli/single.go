@@ -16,15 +16,15 @@ var singleFlags = []string{
 	"check", "reload", "post",
 }
 
-// rejectRepeats makes those flags, at and below cmd, fail if a value would replace another.
-func rejectRepeats(cmd *cobra.Command) {
+// RejectRepeats makes those flags, at and below cmd, fail if a value would replace another.
+func RejectRepeats(cmd *cobra.Command) {
 	for _, name := range singleFlags {
 		if f := cmd.Flags().Lookup(name); f != nil && f.Value.Type() != "bool" {
 			f.Value = &singleValue{Value: f.Value, flag: f}
 		}
 	}
 	for _, sub := range cmd.Commands() {
-		rejectRepeats(sub)
+		RejectRepeats(sub)
 	}
 }
 
