@@ -18,6 +18,9 @@ const (
 	readWork      = 25 // a version is read
 	bytesPerWork  = 32 // of keys and values
 	keysPerUnlock = 256
+
+	// removalsWork covers an event history of the default length, so that renewals do not shorten a list of the root.
+	removalsWork = 10 * pageWork
 )
 
 // changeScan makes one page of a list of changes.
@@ -40,8 +43,12 @@ type changeScan struct {
 	gaps        []gap           // at and below top
 	exactEnds   bool            // the ends of batches were stored, and not inferred from the changes that are left
 	floor, lost uint64
+	lastSkipped uint64 // the last change in a directory of LastingOptions.Skip
 	work        int
+	maxWork     int
 	busyRows    int // how many more may be listed
+
+	onlyRemovals bool // see addRemovals
 }
 
 // Changes lists the changes at and below k, which need not exist any more. Writes go on meanwhile.
@@ -49,7 +56,7 @@ type changeScan struct {
 func (s *Store) Changes(k Key, q changelist.Query) (changelist.Page, error) {
 	s.filter.slots <- struct{}{}
 	defer func() { <-s.filter.slots }()
-	sc := changeScan{store: s, top: k, query: q, busy: map[string]bool{}, floor: math.MaxUint64}
+	sc := changeScan{store: s, top: k, query: q, busy: map[string]bool{}, floor: math.MaxUint64, maxWork: pageWork}
 	var err error
 	if sc.view, err = s.withVersions(s.historyView, sc.collect); err != nil {
 		return changelist.Page{}, err
@@ -71,6 +78,9 @@ func (sc *changeScan) collect(log *lasting.Log, h *head) {
 			sc.lost = max(sc.lost, k.Unkept)
 		} else if k.Unkept > max(k.Lost, log.Floor()) && k.Unkept >= q.Index && (k.Busy || sc.store.skipped(Key{path: k.Path}) == k.Path) {
 			sc.page.NoteBusy(k.Path)
+		}
+		if sc.store.skipped(Key{path: k.Path}) != "" {
+			sc.lastSkipped = max(sc.lastSkipped, k.Unkept)
 		}
 		sc.noteGap(&k, log.Floor())
 		if steps++; steps%keysPerUnlock == 0 || len(sc.keys) == cap(sc.keys) {
@@ -113,6 +123,15 @@ func (sc *changeScan) run() error {
 		sc.page.SinceTime = sc.view.timeOfEvent(start + 1)
 	}
 
+	if err := sc.addRows(start); err != nil {
+		return err
+	}
+	return sc.addRemovals(start)
+}
+
+// addRows takes each range of indexes from its source. The history has all rows above start.
+func (sc *changeScan) addRows(start uint64) error {
+	q := &sc.query
 	switch end := min(sc.lost, q.Before-1); {
 	case q.Index > start:
 		sc.page.Busy = nil
@@ -138,7 +157,7 @@ func (sc *changeScan) selects(first, last uint64) bool {
 
 // ended reports whether the page is full. If so, the next page has the rows up to index.
 func (sc *changeScan) ended(index uint64) bool {
-	if sc.page.Next == 0 && sc.query.Index == 0 && (len(sc.page.Rows) >= sc.query.Limit || sc.work > pageWork) {
+	if sc.page.Next == 0 && sc.query.Index == 0 && (len(sc.page.Rows) >= sc.query.Limit || sc.work > sc.maxWork) {
 		sc.page.Next = index + 1
 	}
 	return sc.page.Next != 0

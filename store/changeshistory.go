@@ -32,7 +32,7 @@ func (sc *changeScan) fromHistory(low, high uint64) error {
 			rows, err = sc.historyRows(from+1, high)
 		}
 		for _, row := range slices.Backward(rows) {
-			if err == nil && sc.selects(row.first, row.last) && !sc.ended(row.last) && !sc.hides(row.refs) {
+			if err == nil && sc.selects(row.first, row.last) && !sc.ended(row.last) && !sc.hides(row) {
 				err = sc.addFromHistory(row)
 			}
 		}
@@ -70,9 +70,60 @@ func (sc *changeScan) historyRows(from, to uint64) (rows []historyRow, failed er
 	return rows, errors.Join(err, failed)
 }
 
+// addRemovals adds to a list of the root the rows for which removesSettings holds. The lasting versions have nothing of
+// the directories that they skip, so it searches the part of the history for which the page has used only those.
+func (sc *changeScan) addRemovals(start uint64) error {
+	q := sc.query
+	low := max(start, sc.lost, max(sc.page.Next, 1)-1)
+	high := min(sc.lastSkipped, q.Before-1)
+	if !sc.top.IsRoot() || q.Index != 0 || high <= low {
+		return nil
+	}
+	removals := changeScan{store: sc.store, view: sc.view, top: sc.top, query: q, maxWork: removalsWork, onlyRemovals: true}
+	if err := removals.fromHistory(low, high); err != nil {
+		return err
+	}
+	for _, whole := range removals.page.Rows { // the versions have the other keys of the same batch
+		sc.page.Rows = slices.DeleteFunc(sc.page.Rows, func(part changelist.Row) bool { return whole.First <= part.Index && part.Index <= whole.Index })
+	}
+	sc.page.Merge(&removals.page, q.Limit)
+	return nil
+}
+
+// removesSettings reports whether a row deletes a directory at or below one of LastingOptions.Skip that has ordinary
+// values: those without a TTL that are no part of a queue or the like.
+func (sc *changeScan) removesSettings(row historyRow) bool {
+	found := false
+	for _, ref := range row.refs {
+		if ref.action != ActionDelete || sc.store.skipped(ref.key) == "" || sc.store.inLayout(ref.key) {
+			continue
+		}
+		room := listedRemoval
+		sc.work += readWork
+		sc.view.descendants(ref.key, row.first-1, &room, func(k Key, r record) {
+			sc.work += refWork
+			if !r.dir && !r.hasTTL && !sc.store.inLayout(k) {
+				found = true
+				room = removalRoom{} // ends the scan
+			}
+		})
+		if found {
+			break
+		}
+	}
+	return found
+}
+
 // hides reports whether a row has only busy keys, and is left out. In a list of the root, queues and the like are busy.
-func (sc *changeScan) hides(refs []eventRef) bool {
+func (sc *changeScan) hides(row historyRow) bool {
+	if sc.top.IsRoot() && sc.removesSettings(row) {
+		return false
+	}
+	if sc.onlyRemovals {
+		return true
+	}
 	var name string
+	refs := row.refs
 	for i := range refs {
 		if name = refs[i].key.path; sc.busy[name] {
 			continue

@@ -22,6 +22,9 @@ type LastingOptions struct {
 	Skip    []string      // top-level directories whose versions are not kept
 	Durable func() bool   // reports whether they may be stored yet; nil means yes
 	Details func() bool   // the same for the format of cluster version 5
+
+	// InLayout reports whether a key below Skip is part of a lock, a queue or the like. Nil means that none is.
+	InLayout func(path string) bool
 }
 
 const (
@@ -131,6 +134,11 @@ func (s *Store) skipped(k Key) string {
 		return top
 	}
 	return ""
+}
+
+// inLayout applies LastingOptions.InLayout to a key that is skipped.
+func (s *Store) inLayout(k Key) bool {
+	return s.opt.Lasting.InLayout != nil && s.opt.Lasting.InLayout(k.path)
 }
 
 // keepVersion keeps one change of the event e, or notes that it is lost. c has what all changes of e share.
