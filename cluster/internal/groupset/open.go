@@ -128,6 +128,8 @@ func (s *Set) storeConfig() *groupstore.Config {
 			Skip:    []string{coord.LocksDir, coord.ElectionsDir, coord.BarriersDir, coord.QueuesDir, coord.TopicsDir, service.Dir},
 			Details: func() bool { return s.Members.State.ClusterVersion() >= formats.ClusterForget },
 			Durable: func() bool { return s.Members.State.ClusterVersion() >= formats.ClusterRetention },
+
+			InLayout: coord.FitsLayout,
 		},
 	}
 }
