@@ -49,8 +49,12 @@ func TestLimitFlags(t *testing.T) {
 		{"PUT", m.url + "/v2/keys/a/b/c", "", "3 parts, more than --max-key-depth 2"},
 		{"POST", m.url + "/v2/batch", `{"ops":[{"op":"set","key":"/a/b/c","value":"1"}]}`, "--max-key-depth 2"},
 		{"DELETE", m.url + "/v2/keys/a/b/c", "", "Key not found"},
-		{"POST", m.url + "/v2/batch", x(4097), "POST too large"},
-		{"POST", g.url + "/v2/batch", x(1025), "POST too large"},
+		{"POST", m.url + "/v2/batch", x(4097), "--max-body-bytes 4096"},
+		{"POST", g.url + "/v2/batch", x(1025), "--max-body-bytes 1024"},
+		{"POST", m.url + "/v2/queues/q/jobs", x(4097), "--max-body-bytes 4096"},
+		{"PUT", m.url + "/v2/keys/a?raw=true", x(4097), "--max-body-bytes 4096"},
+		{"PUT", m.url + "/v2/keys/a", x(4097), "http: POST too large"},
+		{"POST", g.url + "/v2/members", x(1025), "http: POST too large"},
 	} {
 		if got := c.try(tt[0], tt[1], tt[2]); !strings.Contains(got, tt[3]) {
 			t.Errorf("%s %s: got %s, want %s", tt[0], tt[1], got, tt[3])

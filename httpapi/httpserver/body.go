@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -70,7 +71,7 @@ func (rc *Receiver) Receive(next http.Handler) http.Handler {
 		}
 		if err := rc.receive(b, w, r); err != nil {
 			w.Header().Set("Connection", "close")
-			reply.Reject(w, r, explainBody(r, len(b.text), err))
+			reply.Reject(w, r, rc.explain(r, len(b.text), err))
 			return
 		}
 		// Restore the original body afterwards; net/http closes it.
@@ -86,13 +87,15 @@ var (
 	errTooSlow  = errors.New("the body of the request took too long")
 )
 
+func (rc *Receiver) limit() int { return cmp.Or(rc.MaxBytes, MaxBodyBytes) }
+
 // receive reads r's body into b. The read deadline grows with the bytes received, so a large value
 // can come over a slow link, but a small one cannot hold a connection for long.
 //
 // The deadline is cleared once the body is complete, because the client then sends nothing while it
 // waits. After an error it stays, because net/http drains the rest of the body.
 func (rc *Receiver) receive(b *body, w http.ResponseWriter, r *http.Request) error {
-	limit := cmp.Or(rc.MaxBytes, MaxBodyBytes)
+	limit := rc.limit()
 	if r.ContentLength > int64(limit) && r.Header["Expect"] != nil {
 		return errTooLarge // the client has not begun to send
 	}
@@ -201,16 +204,38 @@ func (b *body) readSome(from io.Reader) (int, error) {
 	return n, err
 }
 
-// explainBody returns the rejection for an error of receive.
-func explainBody(r *http.Request, received int, err error) *apierror.Error {
+// etcdLabels are those of the routes below /v2 that etcd has too.
+var etcdLabels = []string{route.Keys, route.Members, "/v2/machines", "/v2/stats", "/v2/auth", "/v2/config"}
+
+// extendsV2 reports whether r is a request of v2 that no client of etcd sends.
+func extendsV2(r *http.Request) bool {
+	label := route.Of(r).Label
+	if raw, _ := Parameter(r.URL.RawQuery, "raw"); label == route.Keys && raw == "true" {
+		return true
+	}
+	return strings.HasPrefix(label, "/v2/") && !slices.Contains(etcdLabels, label)
+}
+
+// explainTooLarge names the limit, unless the client may expect etcd's text.
+func (rc *Receiver) explainTooLarge(r *http.Request) *apierror.Error {
+	const tooLong = "the body of the request is longer than --max-body-bytes %d"
+	switch {
+	case route.Of(r).V3:
+		return apierror.Newf(apierror.TooLarge, tooLong, rc.limit())
+	case route.Of(r).Label == route.Settings:
+		return apierror.Newf(apierror.TooLarge, "the document is longer than --max-body-bytes %d; use witanctl load, which takes several batches", rc.limit())
+	case extendsV2(r):
+		return apierror.Newf(apierror.Malformed, tooLong, rc.limit())
+	}
+	return apierror.New(apierror.Malformed, errTooLarge.Error())
+}
+
+// explain returns the rejection for an error of receive.
+func (rc *Receiver) explain(r *http.Request, received int, err error) *apierror.Error {
 	const undone = "; nothing was done, send the request again"
 	switch {
-	case errors.Is(err, errTooLarge) && route.Of(r).V3:
-		return apierror.New(apierror.TooLarge, "the body of the request is longer than --max-body-bytes")
-	case errors.Is(err, errTooLarge) && route.Of(r).Label == route.Settings:
-		return apierror.New(apierror.TooLarge, "the document is longer than --max-body-bytes; use witanctl load, which takes several batches")
 	case errors.Is(err, errTooLarge):
-		return apierror.New(apierror.Malformed, err.Error())
+		return rc.explainTooLarge(r)
 	case errors.Is(err, budget.ErrExhausted):
 		return apierror.New(apierror.Unavailable, err.Error()).Retry(reply.MemoryRetry)
 	case errors.Is(err, errTooSlow):
