@@ -4,19 +4,23 @@ const formType = "application/x-www-form-urlencoded";
 
 /**
  * @typedef {{$ref?: string, name: string, required?: boolean, description?: string, example?: unknown}} Parameter
- * @typedef {{parameters?: Parameter[], requestBody?: {$ref?: string}}} Operation
+ * @typedef {{parameters?: Parameter[], requestBody?: {$ref?: string}, description?: string, responses: Record<string, {$ref?: string}>}} Operation
  * @typedef {Partial<Record<typeof METHODS[number] | "head", Operation>> & {parameters?: Parameter[]}} PathItem
  * @typedef {{content: Record<string, {example: Record<string, unknown>} | undefined>}} RequestBody
  * @typedef {object} Spec The parts of the OpenAPI document that the page changes.
  * @property {{description: string}} info
  * @property {{url: string}[]} servers
  * @property {Record<string, PathItem>} paths
- * @property {{parameters: Record<string, Parameter>, requestBodies: Record<string, RequestBody>}} components
- * @typedef {{url: string, method: string, headers: Record<string, string>, body?: unknown}} SwaggerRequest
+ * @property {{parameters: Record<string, Parameter>, requestBodies: Record<string, RequestBody>, responses: Record<string, object>}} components
+ * @typedef {{url: string, method: string, headers: Record<string, string>, body?: unknown, userFetch?: typeof fetchWithEnd}} SwaggerRequest
  * @typedef {{createElement: (type: unknown, props: object | null, ...children: unknown[]) => unknown, Fragment: unknown}} React
  */
 
 const METHODS = /** @type {const} */ (["get", "put", "post", "patch", "delete"]);
+
+const ENDLESS_PATHS = ["/v3/watch", "/v3/election/observe"];
+const EVENT_STREAM = "text/event-stream";
+const LISTENING_SECONDS = 3;
 
 /**
  * Adapts the document for reading and trying in a browser.
@@ -30,11 +34,13 @@ function adapt(spec) {
     .replaceAll("http://127.0.0.1:2379/", base);
   // The key of a POST is a directory, and the example of a PUT is not.
   spec.paths["/v2/keys/{key}"].post?.parameters?.unshift({ ...spec.components.parameters.key, example: "example-jobs" });
-  for (const item of Object.values(spec.paths)) {
+  for (const [path, item] of Object.entries(spec.paths)) {
     delete item.head; // every GET has a HEAD; listing them would double the page
     for (const operation of METHODS.flatMap((method) => item[method] ?? [])) {
       arrangeFields(spec, operation, item.parameters ?? []);
       replaceForm(spec, operation);
+      explainStream(spec, operation, path);
+      joinErrors(operation);
     }
     delete item.parameters;
   }
@@ -71,6 +77,51 @@ function replaceForm(spec, operation) {
   delete operation.requestBody;
   value.example = form.example.value;
   value.description = `The value to write. This page sends it in a body of the type \`${formType}\`, which can also hold the other parameters of etcd.`;
+}
+
+/**
+ * Lists the error statuses that have the same response in one row.
+ * @param {Operation} operation
+ */
+function joinErrors(operation) {
+  /** @type {Map<string, string[]>} the statuses by the reference to their response */
+  const groups = new Map();
+  for (const [status, { $ref }] of Object.entries(operation.responses)) {
+    if (!$ref || Number(status) < 400) continue;
+    groups.set($ref, [...groups.get($ref) ?? [], status]);
+    delete operation.responses[status];
+  }
+  for (const [$ref, statuses] of groups) operation.responses[statuses.join(", ")] = { $ref };
+}
+
+/**
+ * Tells of what fetchWithEnd does, if the operation can stream.
+ * @param {Spec} spec
+ * @param {Operation} operation
+ * @param {string} path
+ */
+function explainStream(spec, operation, path) {
+  const success = operation.responses["200"] ?? {};
+  const response = success.$ref ? spec.components.responses[componentName(success.$ref)] : success;
+  if (!ENDLESS_PATHS.includes(path) && !JSON.stringify(response).includes(EVENT_STREAM)) return;
+  const note = `A stream does not end, so this page listens to it for ${LISTENING_SECONDS} seconds, and then shows what has arrived. To keep listening, use \`curl -N\`.`;
+  operation.description = `${operation.description ?? ""}\n\n${note}`;
+}
+
+/**
+ * Is fetch, but ends a stream, because Swagger UI shows only a response that is complete.
+ * @param {string} url
+ * @param {RequestInit} options
+ * @returns {Promise<Response>}
+ */
+async function fetchWithEnd(url, options) {
+  const response = await fetch(url, options);
+  const isEndless = ENDLESS_PATHS.some((path) => url === base + path.slice(1))
+    || new URL(url).searchParams.get("stream") === "true"
+    || response.headers.get("Content-Type")?.startsWith(EVENT_STREAM);
+  if (!isEndless || !response.ok) return response;
+  const listening = new TransformStream({ start: (stream) => void setTimeout(() => stream.terminate(), 1000 * LISTENING_SECONDS) });
+  return new Response(response.body?.pipeThrough(listening), response);
 }
 
 /**
@@ -129,7 +180,8 @@ async function start() {
     plugins: [allFieldsSwitch],
     /** @type {(a: Parameters<typeof idOf>[0], b: typeof a) => number} */
     operationsSorter: (a, b) => compareOperations(idOf(a), idOf(b)),
-    requestInterceptor: fitBody,
+    /** @type {(request: SwaggerRequest) => SwaggerRequest} */
+    requestInterceptor: (request) => Object.assign(fitBody(request), { userFetch: fetchWithEnd }),
     docExpansion: "none",
     defaultModelsExpandDepth: 0,
     deepLinking: true,
