@@ -61,7 +61,10 @@ func TestE2EClusterOutages(t *testing.T) {
 
 	c[0].Kill()
 	banner.see("No connection")
-	p.see("It may be out of date")
+	p.see("m0 is not responding", "It may be out of date")
+	p.row(c[0].URL).see("Not responding")
+	p.row(c[1].URL).see("Unknown")
+	p.within(".members").gone("Ready", "leader")
 	p.gone("Healthy")
 	p.shot("cluster-no-connection")
 	c[0].Restart()

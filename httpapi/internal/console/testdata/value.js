@@ -45,6 +45,10 @@
     ["a\r\nb\r\n", "a\nx\nb\n", "a\r\nx\r\nb\r\n"],
     ["a\r\nb\nc\r\n", "a\nB\nc\n", "a\r\nB\nc\r\n"],
     ["a\r\nb\nc\rd", "b\nc\nd", "b\nc\rd"],
+    ["blue\r", "one\ntwo\n", "one\ntwo\n"],
+    ["blue\r", "blue\ngreen", "blue\ngreen"],
+    ["a\rb\rc", "a\nb\nx\nc", "a\rb\nx\nc"],
+    ["a\r", "a\n\nx", "a\n\nx"],
     ["\ufeffa", "x\na", "\ufeffx\na"],
   ]) check(["edited", original, edited], m.fromEditable(original, edited), want);
   const mixed = Array.from({ length: 9000 }, (_, i) => `${i % 2 ? "old" : "same"} ${i}${i % 3 ? "\n" : "\r\n"}`).join("");
@@ -86,7 +90,7 @@
     ['{"a": 1, "b": [1, 2]}\n', '"a": 1', '"a": 1,\n"n":{"x":[]}', '{"a": 1, "n": {"x": []}, "b": [1, 2]}\n'],
     ['\ufeff{ "a" : 1,"b": { },  "c":3 }', "3", "4", '\ufeff{ "a" : 1,"b": { },  "c":4 }'],
     ['{\r\n\t"a":1\r\n}', "1", "2", '{\r\n\t"a":2\r\n}'],
-    ['{"a":"x","b":[1]}\n', "x", 'x"', '{"a": "x"","b": [1]}\n'],
+    ['{"a":"x","b":[1]}\n', "x", 'x"', '{\n  "a": "x"",\n  "b": [\n    1\n  ]\n}'],
   ]) {
     const draft = m.newDraft({ value: m.toBytes(stored) });
     check(["not edited", stored], m.toText(m.valueOf(draft)), stored);

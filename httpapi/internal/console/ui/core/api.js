@@ -80,12 +80,21 @@ export function keyPath(api, key) {
   return PLAIN_KEY.test(key) ? `v3/keys/${encoded}` : `v3/keys?key=${encoded}`;
 }
 
+/** Ends the requests that have no signal of their own, which are those of the user's actions. */
+let actions = new AbortController();
+
+/** Stops waiting for the user's actions, so that none of them sends its next request. */
+export function abandonActions() {
+  actions.abort(new Error("The request was cancelled"));
+  actions = new AbortController();
+}
+
 /**
  * @param {Call} call
  * @param {AbortSignal} [signal]
  * @returns {Promise<Response>} with a status below 400; otherwise an ApiError is thrown
  */
-export async function send(call, signal) {
+export async function send(call, signal = actions.signal) {
   const headers = new Headers(call.headers);
   const signedIn = credentialsFor(call);
   if (signedIn && !headers.has("Authorization")) headers.set("Authorization", signedIn.authorization);
@@ -104,7 +113,7 @@ export async function send(call, signal) {
  * @param {AbortSignal} [signal]
  * @returns {Promise<any>} the JSON of the response, or undefined if it has no body
  */
-export async function fetchJSON(call, signal) {
+export async function fetchJSON(call, signal = actions.signal) {
   const text = await (await send(call, signal)).text().catch(unanswered(signal));
   return text.trim() ? JSON.parse(text) : undefined;
 }

@@ -1,7 +1,8 @@
 // A modal form. The browser keeps the focus inside, and gives it back afterwards.
 
+import { abandonActions } from "./api.js";
 import { fill, h } from "./dom.js";
-import { errorNotice } from "./widgets.js";
+import { errorNotice, toast } from "./widgets.js";
 
 /** @typedef {import("./dom.js").Child} Child */
 
@@ -14,16 +15,20 @@ import { errorNotice } from "./widgets.js";
  * @property {Child} [aside] beside the buttons, such as "Copy as curl"
  * @property {boolean} [danger] the action destroys something, so Enter alone does not start it
  * @property {boolean} [wide]
+ * @property {boolean} [readsOnly] the action changes nothing on the server
+ * @property {() => void} [discard] is called for Cancel, but not for Escape, which is easily pressed by mistake
  */
+
+const UNKNOWN_OUTCOME = "The server had not answered, so the change may or may not have been applied. Check before you try again.";
 
 /**
  * @param {Form} form
  * @returns {Promise<boolean>} whether it was submitted with success
  */
-export function openDialog({ title, content, action, submit, aside, danger, wide }) {
+export function openDialog({ title, content, action, submit, aside, danger, wide, readsOnly, discard }) {
   const failure = h("div");
   const confirm = h("button", { class: danger ? "danger solid" : "primary" }, action);
-  const cancel = h("button", { type: "button", autofocus: danger, onclick: () => dialog.close() }, action ? "Cancel" : "Close");
+  const cancel = h("button", { type: "button", autofocus: danger }, action ? "Cancel" : "Close");
   const form = h("form", {},
     h("h2", {}, title),
     h("div", { class: "stack" }, content, failure),
@@ -32,11 +37,14 @@ export function openDialog({ title, content, action, submit, aside, danger, wide
   const dialog = h("dialog", { class: wide ? "wide-dialog" : undefined, "aria-label": title }, form);
 
   let busy = false;
-  dialog.addEventListener("cancel", (event) => busy && event.preventDefault()); // the outcome must be seen
+  cancel.onclick = () => {
+    discard?.();
+    dialog.close();
+  };
   form.onsubmit = async (event) => {
     event.preventDefault();
     if (busy) return;
-    busy = cancel.disabled = true;
+    busy = true;
     confirm.ariaDisabled = "true"; // a disabled button would lose the focus
     fill(failure);
     try {
@@ -44,7 +52,7 @@ export function openDialog({ title, content, action, submit, aside, danger, wide
     } catch (error) {
       fill(failure, errorNotice(error));
     }
-    busy = cancel.disabled = false;
+    busy = false;
     confirm.ariaDisabled = null;
   };
   document.body.append(dialog);
@@ -52,6 +60,8 @@ export function openDialog({ title, content, action, submit, aside, danger, wide
   return new Promise((resolve) => {
     dialog.onclose = () => {
       dialog.remove();
+      if (busy) abandonActions();
+      if (busy && !readsOnly) toast(UNKNOWN_OUTCOME, h("button", {}, "Dismiss"));
       resolve(dialog.returnValue === "done");
     };
   });

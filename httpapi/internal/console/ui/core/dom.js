@@ -59,6 +59,7 @@ export function redraw(element, ...children) {
  */
 function merge(shown, wanted) {
   const nodes = [...wanted.childNodes];
+  const chosen = wanted instanceof HTMLSelectElement ? wanted.selectedIndex : -1; // moving an option changes the choice of both lists
   nodes.forEach((node, i) => {
     const old = shown.childNodes[i];
     if (!old) {
@@ -72,6 +73,7 @@ function merge(shown, wanted) {
     }
   });
   while (shown.childNodes.length > nodes.length) shown.lastChild?.remove();
+  if (shown instanceof HTMLSelectElement && shown.selectedIndex !== chosen) shown.selectedIndex = chosen;
 }
 
 /**

@@ -1,6 +1,6 @@
 // Polls GET /v2/cluster, once for the banner and the cluster view together.
 
-import { ApiError, fetchJSON } from "./api.js";
+import { ApiError, fetchJSON, hasStatus } from "./api.js";
 import { printable } from "./bytes.js";
 import { repeat } from "./loop.js";
 
@@ -18,7 +18,7 @@ import { repeat } from "./loop.js";
  *   members: Member[], groups: Group[], findings: {severity: string, what: string, advice: string}[]}} Report
  */
 
-/** @typedef {{report?: Report, error?: unknown}} News the last report that came, and why the last poll failed */
+/** @typedef {{report?: Report, error?: unknown, silent?: Member}} News the last report that came, why the last poll failed, and who did not answer it */
 
 const PAUSE = 2000;
 const PATIENCE = 6000; // a member answers within two seconds, unless it hangs
@@ -53,7 +53,15 @@ export function pollNow() {
     signal.addEventListener("abort", () => limit.abort());
     const call = { path: "v2/cluster", guest: ![...listeners.values()].includes(true) };
     tell({ report: await fetchJSON(call, limit.signal).finally(() => clearTimeout(timer)) });
-  }, (error) => tell({ report: news.report, error }));
+  }, (error) => tell({ report: news.report, error, silent: hasStatus(error, 0) ? servingMember(news.report) : undefined }));
+}
+
+/** @type {(url: string) => string} with one name for this machine */
+const sameLoopback = (url) => url.replace(/\/\/(localhost|\[::1\])(?=:|$)/, "//127.0.0.1");
+
+/** @type {(report?: Report) => Member | undefined} the member at the page's address. At another address a gateway or a proxy may have failed instead */
+function servingMember(report) {
+  return report?.members.find(({ id, clientURLs }) => id === report.self && clientURLs.map(sameLoopback).includes(sameLoopback(location.origin)));
 }
 
 /** @param {News} next */

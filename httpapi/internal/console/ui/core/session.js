@@ -1,7 +1,7 @@
 // Who the user is in each API, and what that user may do. The server decides; this only keeps the
 // console from offering what would be refused.
 
-import { credentials, fetchJSON, guardedBy, hasStatus } from "./api.js";
+import { ApiError, credentials, fetchJSON, guardedBy, hasStatus } from "./api.js";
 import { toBase64, toBytes } from "./bytes.js";
 import { repeat, sleep } from "./loop.js";
 import { patternSet, prefixRange, rangeSet } from "./ranges.js";
@@ -13,6 +13,7 @@ import { toast } from "./widgets.js";
 /**
  * @template Permission
  * @typedef {object} Caller the answer of an API's whoami
+ * @property {boolean} [answered] false for the placeholder
  * @property {boolean} enabled whether this API has auth enabled
  * @property {Api} [guardedBy] the other API, while its users guard these keys; user and roles are then of that API
  * @property {boolean} [clusterKey] only in v2; auth cannot be turned off
@@ -33,7 +34,7 @@ export const otherApi = (api) => (api === "v2" ? "v3" : "v2");
 const NOBODY = { enabled: false, user: "", method: "none", roles: [] };
 
 /**
- * Until the server answers, nothing is held back.
+ * Until the server answers, nothing is held back. That is a placeholder, so ask isKnown before stating it as a fact.
  * @type {Callers}
  */
 export const callers = {
@@ -46,6 +47,7 @@ const changes = new EventTarget();
 let sets = keySets();
 let asked = 0; // counts the calls of refreshSession, so that an old answer never replaces a newer one
 let answered = 0;
+let outdated = false; // the last refresh has failed
 
 /** @returns {Promise<void>} when the caller is known, or cannot be known now */
 export async function startSession() {
@@ -53,6 +55,9 @@ export async function startSession() {
   const forever = new AbortController().signal;
   sleep(PAUSE, forever).then(() => repeat(forever, PAUSE, refreshSession));
 }
+
+/** @type {(api: Api) => boolean} whether callers has the server's present answer */
+export const isKnown = (api) => Boolean(callers[api].answered) && !outdated;
 
 /** @param {() => void} listener is called when the user or the rights have changed */
 export function onCallerChange(listener) {
@@ -66,9 +71,13 @@ export function onCallerChange(listener) {
  */
 export async function refreshSession(signal) {
   const turn = ++asked;
-  const [v2, v3] = await Promise.all(APIS.map((api) => identify(api, signal)));
+  const [v2, v3] = await Promise.all(APIS.map((api) => identify(api, signal))).catch((error) => {
+    if (error instanceof ApiError && turn > answered) outdated = true;
+    throw error;
+  });
   if (turn < answered) return;
   answered = turn;
+  outdated = false;
   const before = JSON.stringify(callers);
   Object.assign(callers, { v2, v3 });
   if (JSON.stringify(callers) === before) return;
@@ -103,7 +112,7 @@ async function whoami(api, as, signal) {
     const call = { path: `${api}/auth/whoami`, guest: true, headers: used && { Authorization: used.authorization } };
     const answer = await fetchJSON(call, signal);
     const { enabled, user, method, roles, permissions } = answer;
-    return { enabled, guardedBy: answer.guardedBy, clusterKey: answer.clusterKey, user, method, roles, permissions: permissions.kv ?? permissions };
+    return { answered: true, enabled, guardedBy: answer.guardedBy, clusterKey: answer.clusterKey, user, method, roles, permissions: permissions.kv ?? permissions };
   } catch (error) {
     if (hasStatus(error, 404, 501)) return callers[api]; // a member of an earlier release, behind a gateway
     if (!used || !hasStatus(error, 401)) throw error;

@@ -1,6 +1,16 @@
 // Tells "port" from "port ". The style sheet draws the mark, so the text that people copy stays as it is.
 
+import { printable } from "./bytes.js";
 import { h } from "./dom.js";
+
+/** @type {(name: string) => boolean} */
+export const hasOuterSpace = (name) => name !== name.trim();
+
+/** @type {(name: string) => HTMLElement} a name on one line, with its outer spaces marked */
+export const markedName = (name) => h("span", {}, markSpaces(printable(name)));
+
+/** @type {(name: string) => string} for plain text, where only quotes can show an outer space */
+export const spelledName = (name) => (hasOuterSpace(name) ? `"${printable(name)}"` : printable(name));
 
 /**
  * Marks the spaces at either end of a name or a value. A directory's final slash does not count as the end.

@@ -2,6 +2,7 @@
 
 import { h } from "./dom.js";
 import { icon } from "./icons.js";
+import { reworded } from "./wording.js";
 
 /** @typedef {import("./dom.js").Child} Child */
 /** @typedef {"good" | "warn" | "bad" | "info" | "plain"} Tone */
@@ -71,7 +72,7 @@ export function errorNotice(error, retry) {
  * @returns {string}
  */
 export function messageOf(error) {
-  return error instanceof Error ? error.message : String(error);
+  return reworded(error instanceof Error ? error.message : String(error));
 }
 
 /**

@@ -6,7 +6,7 @@ import { curlButton, quote } from "../../core/curl.js";
 import { openDialog } from "../../core/dialog.js";
 import { fill, h } from "../../core/dom.js";
 import { pollNow } from "../../core/report.js";
-import { callers, rootApi } from "../../core/session.js";
+import { callers, isKnown, refreshSession, rootApi } from "../../core/session.js";
 import { command, field, messageOf, notice, toast } from "../../core/widgets.js";
 
 /** @typedef {{id: string, name: string, peerURLs: string[], clientURLs: string[]}} Listed */
@@ -19,6 +19,7 @@ const schemeOf = (urls) => (urls.some((url) => url.startsWith("https:")) ? "http
 /** @param {Listed} [added] a member that is added already, and only needs its command */
 export async function addMember(added) {
   try {
+    if (!isKnown("v2")) await refreshSession(); // it tells whether the cluster has a key
     /** @type {{members: Listed[]}} */
     const { members } = await fetchJSON({ path: "v2/members" });
     await (callers.v2.clusterKey ? showJoin : announce)(members.filter((m) => m.name), added);

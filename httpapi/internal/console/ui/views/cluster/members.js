@@ -20,6 +20,7 @@ import { spare } from "./summary.js";
 const STATES = {
   ready: ["good", "Ready"], unready: ["warn", "Not ready"], unreachable: ["bad", "Unreachable"],
   reachable: ["info", "Older release"], unstarted: ["plain", "Not started"],
+  silent: ["bad", "Not responding"], unknown: ["plain", "Unknown"],
 };
 
 /** @type {Report} the one that is drawn; buttons outlive the report that made them */
@@ -31,6 +32,16 @@ let latest;
  */
 export function stateOf(member) {
   return STATES[member.state] ?? ["plain", member.state];
+}
+
+/**
+ * @param {Report} last
+ * @param {string} [silent] the id of the member that does not respond to the page
+ * @returns {Report} without the states and leaders, which may have changed since
+ */
+export function withoutStates(last, silent) {
+  const members = last.members.map((m) => ({ ...m, state: m.id === silent ? "silent" : "unknown", reason: undefined }));
+  return { ...last, members, groups: [] };
 }
 
 /**

@@ -3,14 +3,14 @@
 import { hasStatus } from "../../core/api.js";
 import { fill, h, redraw } from "../../core/dom.js";
 import { icon } from "../../core/icons.js";
-import { followReports } from "../../core/report.js";
+import { followReports, nameOf } from "../../core/report.js";
 import { rootApi } from "../../core/session.js";
 import { badge, card, empty, errorNotice, notice, pageHeader } from "../../core/widgets.js";
 import { addMember } from "./add.js";
 import { downloadBackup } from "./backup.js";
 import { graphs } from "./graphs.js";
 import { leaderPicture, legend } from "./leaders.js";
-import { membersCard } from "./members.js";
+import { membersCard, withoutStates } from "./members.js";
 import { certificatesCard, summary } from "./summary.js";
 import { Samples } from "./traffic.js";
 
@@ -32,16 +32,18 @@ export function mount(root, _params, signal) {
     ]),
     fill(status, empty("Loading the cluster status…")), body);
 
-  const drawLeaders = () => shown && redraw(picture, leaderPicture(shown, picture.clientWidth));
+  const drawLeaders = () => shown && !leaders.hidden && redraw(picture, leaderPicture(shown, picture.clientWidth));
   addEventListener("resize", drawLeaders, { signal });
-  followReports(({ report, error }) => {
-    redraw(status, Boolean(error) && failure(error, Boolean(report)));
+  followReports(({ report, error, silent }) => {
+    redraw(status, Boolean(error) && failure(error, Boolean(report), silent));
     if (!report) return;
     shown = report;
     samples.add(report);
     body.hidden = false;
+    leaders.hidden = Boolean(error);
+    const members = membersCard(error ? withoutStates(report, silent?.id) : report);
     const urgent = report.findings.some((f) => f.severity !== "note"); // then they come first
-    redraw(top, summary(report, Boolean(error)), h("div", { hidden: !urgent }, urgent && findingsCard(report)), membersCard(report), graphs(samples.points));
+    redraw(top, summary(report, Boolean(error)), h("div", { hidden: !urgent }, urgent && findingsCard(report)), members, graphs(samples.points));
     redraw(bottom, !urgent && findingsCard(report), certificatesCard(report));
     drawLeaders();
   }, { asUser: true, signal });
@@ -50,11 +52,12 @@ export function mount(root, _params, signal) {
 /**
  * @param {unknown} error
  * @param {boolean} stale whether an earlier report is on the page
+ * @param {import("../../core/report.js").Member} [silent]
  * @returns {HTMLElement}
  */
-function failure(error, stale) {
+function failure(error, stale, silent) {
   if (hasStatus(error, 404)) return notice("info", "This member runs an older release that does not report the cluster status. Use witanctl status instead.");
-  return stale ? notice("plain", "This is the last known status. It may be out of date.") : errorNotice(error);
+  return stale ? notice("plain", silent && `${nameOf(silent)} is not responding. `, "This is the last known status. It may be out of date.") : errorNotice(error);
 }
 
 /**

@@ -14,6 +14,9 @@ import { actionButton, byName, figures, keyLink, noneYet, pageLink, pathOf, read
 
 const MOST = 1000; // names in one read, and waiters on a lock's page
 
+const NO_BREAK = "Break is offered only for v2 locks directly in /locks. To break this one, open the holder's key and delete it. " +
+  "That does not stop the holder's process, which can keep writing unless its writes check its fencing token.";
+
 /** @type {(one: Contender) => string} */
 const who = (one) => valueOf(one) || one.id;
 
@@ -49,9 +52,12 @@ export const elections = {
 /**
  * @param {import("../../core/api.js").Api} api
  * @param {string} dir
- * @returns {import("./list.js").List<Placed>} the page of a lock or an election that has no route
+ * @returns {import("./list.js").List<Placed>} the page of a lock or an election that was found by its directory
  */
-export function otherLock(api, dir) {
+export function lockAt(api, dir) {
+  const [, id, name] = (api === "v2" && /^\/([^/]+)\/([^/]+)$/.exec(dir)) || [];
+  const use = [locks, elections].find((one) => one.id === id);
+  if (use) return use.page(name);
   return linePage(api, "Holder", (signal) => readLine(api, dir, signal));
 }
 
@@ -77,7 +83,7 @@ function linePage(api, holder, read, ending) {
         above: [
           figures({ [`${holder}s`]: limit ? `${holders.length} of ${limit}` : holders.length, Waiting: waiterCount }),
           waiters.length === MOST && waiterCount > MOST && notice("info", `Only the first ${formatCount(MOST)} waiters are listed.`),
-          ending && readOnly(dir, `remove a ${holder.toLowerCase()}`)],
+          ending ? readOnly(dir, `remove a ${holder.toLowerCase()}`) : holders.length > 0 && notice("plain", NO_BREAK)],
       };
     },
     row: (one, refresh) => [

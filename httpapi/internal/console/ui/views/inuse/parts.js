@@ -78,21 +78,24 @@ export const previewOf = (name, item) => (looksSecret(name, valueOf(item).slice(
 
 const SHOWN_BYTES = 64 << 10;
 
+/** @type {(text: string) => HTMLElement} */
+const wholeText = (text) => h("pre", { class: "whole-value", tabindex: 0 }, text.replace(/[^\n\t]+/g, printable));
+
 /**
  * @param {string} noun
- * @param {Valued & {id: string}} item a job or a message, whose value never changes
+ * @param {Valued & {id: string, reason?: string}} item a job or a message, whose value never changes
  * @returns {HTMLElement} a button that shows more of the value than a row does, and offers it as a file
  */
-export function showButton(noun, { id, value, valueBase64 = "" }) {
+export function showButton(noun, { id, value, valueBase64 = "", reason }) {
   const title = `The ${noun} ${short(id)}`;
   const onclick = () => {
     const bytes = value === undefined ? fromBase64(valueBase64) : toBytes(value);
-    const text = toKey(bytes.subarray(0, SHOWN_BYTES)).replace(/[^\n\t]+/g, printable);
+    const failure = reason ? [h("h3", {}, "Reason for the failure"), wholeText(reason), h("h3", {}, "Value")] : [];
     const size = h("small", {}, bytes.length > SHOWN_BYTES && `The first ${formatBytes(SHOWN_BYTES)} of `, formatBytes(bytes.length));
     const aside = h("button", { type: "button", class: "quiet", onclick: () => saveFile(`${noun}-${id}`, bytes) }, "Download");
-    openDialog({ title, content: [size, h("pre", { class: "whole-value", tabindex: 0 }, text)], aside, wide: true });
+    openDialog({ title, content: [...failure, size, wholeText(toKey(bytes.subarray(0, SHOWN_BYTES)))], aside, wide: true });
   };
-  return h("button", { title, onclick }, "Show");
+  return h("button", { title, "data-reason": reason, onclick }, "Show");
 }
 
 /**

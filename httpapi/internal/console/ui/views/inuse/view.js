@@ -11,7 +11,7 @@ import { clean } from "../keys/paths.js";
 import { noAccess } from "../users/account.js";
 import { leases } from "./leases.js";
 import { showList } from "./list.js";
-import { elections, locks, otherLock } from "./locks.js";
+import { elections, lockAt, locks } from "./locks.js";
 import { isName, readableNames } from "./parts.js";
 import { queues } from "./queues.js";
 import { services } from "./services.js";
@@ -87,7 +87,7 @@ function lockPage(api, name) {
   const dir = clean(api, api === "v2" ? name.replace(/^(?!\/)/, "/locks/") : name), below = api === "v2" ? dir : `${dir}/`;
   return {
     heading: [h("h2", {}, printable(dir)), keysLink(api, below, `Keys in ${api}`)],
-    content: mayBelow(api, "read", below) ? otherLock(api, dir) : refused(api, "locks", `${dir}/*`),
+    content: mayBelow(api, "read", below) ? lockAt(api, dir) : refused(api, "locks", `${dir}/*`),
   };
 }
 

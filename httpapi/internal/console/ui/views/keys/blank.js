@@ -18,12 +18,13 @@ import { ROOT } from "./paths.js";
  * @param {import("./source.js").Source} source
  * @returns {HTMLElement | undefined}
  */
-export function blank({ api, dir, search }, source) {
+export function blank({ api, dir, hidden, search }, source) {
   if (!readable(api).length) return noAccess(api, "keys", elsewhere(api));
   if (!source.complete) return source.error() ? undefined : h("p", { class: "empty" }, search.q ? "Nothing found so far" : "Loading…");
   if (source.missing) return empty("No such directory", "The directory will appear when you create a key in it.", elsewhere(api));
-  if (search.q) return empty("Nothing found", "The search covers this directory and its subdirectories.", elsewhere(api, "keys", search));
-  return dir === ROOT[api] ? firstKey(api) : empty("No keys here", elsewhere(api));
+  const omitted = api === "v2" && !hidden && h("p", {}, "Names that begin with _ are left out, unless you select Hidden keys below.");
+  if (search.q) return empty("Nothing found", "The search covers this directory and its subdirectories.", omitted, elsewhere(api, "keys", search));
+  return dir === ROOT[api] ? firstKey(api) : empty("No keys here", omitted, elsewhere(api));
 }
 
 /**

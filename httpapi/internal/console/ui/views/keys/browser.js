@@ -6,8 +6,9 @@ import { fill, h, redraw } from "../../core/dom.js";
 import { icon } from "../../core/icons.js";
 import { go, href } from "../../core/router.js";
 import { may, mayBelow } from "../../core/session.js";
-import { messageOf, notice } from "../../core/widgets.js";
+import { badge, messageOf, notice } from "../../core/widgets.js";
 import { deleteKeys, directoryActions } from "../value/actions.js";
+import { draftEvents, draftOf } from "../value/editor.js";
 import { blank } from "./blank.js";
 import { breadcrumbs, searchForm } from "./controls.js";
 import { openDirectory } from "./directory.js";
@@ -39,7 +40,7 @@ export function createBrowser(changed, reportKeys, signal) {
   let reported;
 
   const list = createList(describe, signal);
-  const search = searchForm(() => place, signal);
+  const search = searchForm(() => place, open, signal);
   const crumbs = h("nav", { class: "crumbs", "aria-label": "Directory" });
   const [actions, problem, instead] = [h("div", { class: "row key-actions" }), h("div", { role: "status" }), h("div", { class: "key-blank" })];
   const [summary, control] = [h("span", { class: "number" }), h("span")];
@@ -70,6 +71,7 @@ export function createBrowser(changed, reportKeys, signal) {
         icon(dir ? "folder" : "file"),
         name ? clippedName(name, others) : h("i", { class: "clip muted" }, "(the prefix itself)"),
         dir && h("span", { class: "unseen" }, ", directory"),
+        !dir && draftOf(place.api, key) && badge("warn", "draft"),
         // A deadline that passed out of view has probably been renewed. The next check tells.
         deadline !== undefined && h("small", {}, icon("clock"), deadline > performance.now() ? countdown(deadline) : "…"),
       ],
@@ -153,6 +155,7 @@ export function createBrowser(changed, reportKeys, signal) {
     seek: (text) => seek(prefixOf(place.api, place.dir).replace(/[^/]*$/, "") + text),
   });
   signal.addEventListener("abort", () => sourceLife.abort());
+  draftEvents.addEventListener("change", () => list.refresh(), { signal });
 
   return {
     element, list: list.element, search: search.element,

@@ -82,17 +82,20 @@ export function jumpForm(here, list) {
 
 /**
  * @param {() => Place} here
+ * @param {() => void} again repeats the present search, whose address would not change
  * @param {AbortSignal} signal
  * @returns {Control & {options: HTMLElement}} the options belong above the results
  */
-export function searchForm(here, signal) {
+export function searchForm(here, again, signal) {
   const where = h("select", { "aria-label": "Search in" },
     [["", "Keys and values"], ["key", "Keys"], ["value", "Values"], ["glob", "Key pattern, with * and ?"]].map(([value, title]) => h("option", { value }, title)));
   const exact = h("input", { type: "checkbox" });
   /** @type {(q: string) => void} */
   const run = (q) => {
     const scope = where.value === "glob" ? { in: "key", match: "glob" } : { in: where.value || undefined };
-    go(placeHref({ ...here(), key: undefined, search: q ? { q, ...scope, case: exact.checked ? "exact" : undefined } : {} }));
+    const address = placeHref({ ...here(), key: undefined, search: q ? { q, ...scope, case: exact.checked ? "exact" : undefined } : {} });
+    if (q && address === placeHref({ ...here(), key: undefined })) again();
+    go(address);
   };
   const { element, input } = lineForm("search", "Search this directory", run);
   element.setAttribute("role", "search");

@@ -34,14 +34,17 @@ export function mountTable(root, place, signal) {
   let listed = new Set();
   let stale = true, turned = false, earliest = 0;
 
-  const problem = h("div", { role: "status" }), body = h("div", { class: "key-values" }, h("p", { class: "empty" }, "Loading…"));
+  const loading = h("p", { class: "empty" }, "Loading…");
+  const problem = h("div", { role: "status" }), body = h("div", { class: "key-values" }, loading);
   const back = h("button", { class: "quiet", onclick: () => starts.length > 1 && turn(() => starts.pop()) }, icon("back"), "Previous");
   const forward = h("button", { class: "quiet", onclick: () => next !== undefined && turn(() => starts.push(next ?? "")) }, "Next", icon("chevron"));
   const number = h("span", { class: "muted number" }), pager = h("div", { class: "row", hidden: true }, back, number, forward);
   fill(root, h("div", { class: "card-header" }, h("h2", {}, "Values"), pager), problem, body);
   // A narrow window does not show this pane.
-  repeat(signal, 100, (until) => stale && performance.now() >= earliest && root.offsetParent && load(until),
-    (error) => redraw(problem, notice("warn", messageOf(error))));
+  repeat(signal, 100, (until) => stale && performance.now() >= earliest && root.offsetParent && load(until), (error) => {
+    redraw(problem, notice("warn", messageOf(error)));
+    loading.remove();
+  });
 
   return {
     changed(changes) {

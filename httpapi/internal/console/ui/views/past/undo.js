@@ -152,7 +152,9 @@ function warnings({ notices, warnings: texts = [], counts }) {
       case "unknown": return notice("bad", `Old values are no longer in the history, and can only be restored from a backup, at or below: ${names(counts.unknown)}`);
       case "kept": return notice("bad", `These added keys will be kept, because they may be the only copy of values that cannot be restored: ${names(counts.kept)}`);
       case "moved": return notice("bad", `These keys were moved here from another directory, so this undo would delete the only copy: ${names(keys.length)}`);
-      case "expiring": return notice("warn", `These keys will be skipped, because they or their directory had a TTL or a lease: ${names(counts.expiring)}`);
+      case "expiring": return notice("warn", `These keys will be skipped, because they or their directory had a TTL or a lease: ${names(counts.expiring)}`,
+        h("p", {}, "To get one back, open the key and choose Restore in its History tab. To get all back, choose \"Roll back to before this change\" ",
+          "on the History page, and include the expiring keys."));
       case "outside": return notice("warn", "This reverts only part of the change, which also affected keys outside this directory", keys.length ? `: ${names(counts.outside)}` : ".");
       case "directoryTTL":
       case "incomplete": return false; // their checkboxes explain them

@@ -1,13 +1,13 @@
 // Who sends which requests, as "witanctl top" lists them. Members count only during a sample, and a hidden tab asks for none.
 
 import { fetchJSON } from "../../core/api.js";
-import { printable } from "../../core/bytes.js";
 import { fill, h, redraw } from "../../core/dom.js";
 import { formatBytes, formatCount } from "../../core/format.js";
 import { icon } from "../../core/icons.js";
 import { repeat } from "../../core/loop.js";
 import { nameOf } from "../../core/report.js";
 import { rootApi } from "../../core/session.js";
+import { markedName } from "../../core/spaces.js";
 import { card, empty, notice, table } from "../../core/widgets.js";
 
 /**
@@ -24,7 +24,8 @@ const ORDERS = { "": "Highest load", requests: "Most requests", bytes: "Most byt
 /** @type {(report: (error?: unknown) => void, signal: AbortSignal) => HTMLElement} */
 export function loadCard(report, signal) {
   if (!rootApi()) return empty("Sign in as root to see the load", "This view is restricted because it shows the users, addresses and keys of all clients.");
-  const body = h("div", { class: "items usage-load" }, h("p", { class: "empty" }, "Sampling…")), pause = h("button", { onclick: toggle });
+  const waiting = h("p", { class: "empty" }, "Sampling…");
+  const body = h("div", { class: "items usage-load" }, waiting), pause = h("button", { onclick: toggle });
   const order = h("select", { "aria-label": "Order", onchange: draw }, Object.entries(ORDERS).map(([value, title]) => h("option", { value }, title)));
   /** @type {Sample | undefined} */
   let sample;
@@ -45,13 +46,16 @@ export function loadCard(report, signal) {
       sample = await fetchJSON({ path: "v2/traffic", query: { duration: `${SECONDS}s`, sort, limit: ROWS }, as: rootApi() }, turn);
       report();
       draw();
-    }, report);
+    }, (error) => {
+      report(error);
+      waiting.remove();
+    });
   }
 
   function draw() {
     if (!sample) return;
     const { seconds, members } = sample, by = /** @type {keyof Load | ""} */ (order.value);
-    const text = (/** @type {string} */ name) => (name ? h("span", { class: "mono" }, printable(name)) : h("span", { class: "muted" }, "–"));
+    const text = (/** @type {string} */ name) => (name ? h("span", { class: "mono" }, markedName(name)) : h("span", { class: "muted" }, "–"));
     const rate = (/** @type {number} */ total) => formatCount(Math.round(10 * total / seconds) / 10);
     const rows = [...sample.rows].sort((a, b) => (by ? b[by] - a[by] : 0)).map((row) => [
       ...[row.operation, row.prefix, row.user, row.address].map(text),

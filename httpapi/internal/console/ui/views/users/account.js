@@ -1,12 +1,12 @@
 // Signing in and out: the control in the sidebar, and the dialog.
 
 import { credentials, hasStatus } from "../../core/api.js";
-import { printable } from "../../core/bytes.js";
 import { openDialog } from "../../core/dialog.js";
 import { h, redraw } from "../../core/dom.js";
 import { icon } from "../../core/icons.js";
 import { href } from "../../core/router.js";
 import { APIS, callers, isLocked, needsSignIn, onCallerChange, otherApi, readable, refreshSession, signIn, signOut } from "../../core/session.js";
+import { spelledName } from "../../core/spaces.js";
 import { empty, field, toast } from "../../core/widgets.js";
 
 /** @typedef {import("../../core/api.js").Api} Api */
@@ -15,7 +15,7 @@ import { empty, field, toast } from "../../core/widgets.js";
 export function accountControl() {
   const element = h("div", { class: "account" });
   onCallerChange(() => {
-    const names = [...new Set(APIS.map((api) => printable(callers[api].user)))].filter(Boolean).join(", ");
+    const names = [...new Set(APIS.map((api) => spelledName(callers[api].user)))].filter(Boolean).join(", ");
     redraw(element,
       names && h("a", { class: "button quiet", href: "#/users", "aria-label": `Signed in as ${names}` }, icon("user"), h("span", { class: "clip" }, names)),
       credentials.size > 0
@@ -48,7 +48,7 @@ export function noAccess(api, what, more) {
       h("a", { href: href("users", { api }) }, "Users"), ". Alternatively, start the members with ", h("code", {}, `--unprotected-api=${api}`), " to allow access to these keys without authentication."), more);
   }
   return user
-    ? empty(`No ${what} to show`, h("p", {}, `The ${callers[api].guardedBy ?? api} roles of ${printable(user)} do not grant read permission for any of them.`), more)
+    ? empty(`No ${what} to show`, h("p", {}, `The ${callers[api].guardedBy ?? api} roles of ${spelledName(user)} do not grant read permission for any of them.`), more)
     : empty(`Sign in to see ${what}`, signInButton(api), more);
 }
 
@@ -75,6 +75,7 @@ function openSignIn(proposed) {
   openDialog({
     title: "Sign in",
     action: "Sign in",
+    readsOnly: true,
     content: [
       field("User", user),
       field("Password", password, "The password is kept only in this tab, until you reload or close it."),

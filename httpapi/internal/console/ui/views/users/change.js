@@ -13,6 +13,7 @@ import { field } from "../../core/widgets.js";
  * @typedef {object} Change
  * @property {(table: import("./model.js").Table, password: string) => import("./model.js").Call[]} calls
  * @property {NewPassword} [password]
+ * @property {() => Promise<boolean>} [before] with false nothing is sent, and the dialog stays open
  * @property {(password: string) => unknown} [after] runs before the session is checked again
  */
 
@@ -22,12 +23,13 @@ import { field } from "../../core/widgets.js";
  * @param {Admin} admin
  * @param {import("../../core/dialog.js").Form & Change} form
  */
-export function openChange({ as, reload }, { calls, password, after, ...form }) {
+export function openChange({ as, reload }, { calls, password, before, after, ...form }) {
   const plan = async (/** @type {string} */ secret) => calls(await reload(), secret).map((call) => ({ ...call, as }));
   openDialog({
     ...form,
     aside: curlButton(() => plan(password?.isEmpty() ? "" : "PASSWORD")),
     async submit() {
+      if (before && !await before()) return false;
       const secret = password?.read() ?? "";
       try {
         for (const call of await plan(secret)) await send(call);
@@ -35,6 +37,7 @@ export function openChange({ as, reload }, { calls, password, after, ...form }) 
       } finally { // some of the calls may have had their effect
         await refreshSession().then(reload).catch(() => {}); // the page shows why not
       }
+      return true;
     },
   });
 }

@@ -1,12 +1,13 @@
 // The dialogs for one user or role.
 
 import { credentials } from "../../core/api.js";
-import { printable } from "../../core/bytes.js";
-import { h } from "../../core/dom.js";
+import { fill, h } from "../../core/dom.js";
 import { formatCount } from "../../core/format.js";
 import { signIn } from "../../core/session.js";
+import { hasOuterSpace, markedName, spelledName } from "../../core/spaces.js";
 import { field } from "../../core/widgets.js";
 import { newPassword, openChange } from "./change.js";
+import { directoryOffer } from "./keys.js";
 import { accessOf } from "./model.js";
 
 /** @typedef {import("./model.js").Admin} Admin */
@@ -25,8 +26,8 @@ export function addUser(admin) {
     calls(table, secret) {
       if (name.value.includes(":")) throw new Error("A user name cannot contain a colon, because the user could not sign in");
       // v2 would take the request for a change of that user's password.
-      if (table.users.some((user) => user.name === name.value)) throw new Error(`The user ${printable(name.value)} already exists`);
-      return admin.dialect.addUser(name.value, secret, roles.chosen());
+      if (table.users.some((user) => user.name === name.value)) throw new Error(`The user ${spelledName(name.value)} already exists`);
+      return admin.dialect.addUser(newName(name, "A user name"), secret, roles.chosen());
     },
   });
 }
@@ -39,7 +40,7 @@ export function setPassword(admin, name) {
   const password = newPassword("New password");
   const own = credentials.get(admin.api)?.user === name;
   openChange(admin, {
-    title: `Password of ${printable(name)}`,
+    title: `Password of ${spelledName(name)}`,
     action: "Change password",
     content: [...password.fields, h("p", { class: "muted" }, "Clients that use the old password will lose access immediately.")],
     password,
@@ -56,7 +57,7 @@ export function changeRoles(admin, name) {
   const before = named(admin.shown().users, name).roles;
   const roles = roleChoice(admin.shown(), before);
   openChange(admin, {
-    title: `Roles of ${printable(name)}`,
+    title: `Roles of ${spelledName(name)}`,
     action: "Save",
     content: roles.element,
     calls(table) { // only what was ticked or unticked here, so that another's change stays
@@ -74,14 +75,14 @@ export function changeRoles(admin, name) {
  */
 export function deleteUser(admin, name) {
   const content = h("p", {}, "Clients that sign in as this user will lose access immediately.");
-  openChange(admin, { title: `Delete the user ${printable(name)} from ${admin.api}?`, action: "Delete", danger: true, content, calls: () => admin.dialect.deleteUser(name) });
+  openChange(admin, { title: `Delete the user ${spelledName(name)} from ${admin.api}?`, action: "Delete", danger: true, content, calls: () => admin.dialect.deleteUser(name) });
 }
 
 /** @param {Admin} admin */
 export function addRole(admin) {
   const name = textInput();
   const content = field("Name", name, "A new role has no permissions until you grant some.");
-  openChange(admin, { title: `New role in ${admin.api}`, action: "Add role", content, calls: () => admin.dialect.addRole(name.value) });
+  openChange(admin, { title: `New role in ${admin.api}`, action: "Add role", content, calls: () => admin.dialect.addRole(newName(name, "A role name")) });
 }
 
 /**
@@ -90,7 +91,7 @@ export function addRole(admin) {
  */
 export function deleteRole(admin, name) {
   const content = h("p", {}, losers(admin, name), " will lose this role's permissions.");
-  openChange(admin, { title: `Delete the role ${printable(name)} from ${admin.api}?`, action: "Delete", danger: true, content, calls: () => admin.dialect.deleteRole(name) });
+  openChange(admin, { title: `Delete the role ${spelledName(name)} from ${admin.api}?`, action: "Delete", danger: true, content, calls: () => admin.dialect.deleteRole(name) });
 }
 
 /**
@@ -100,12 +101,14 @@ export function deleteRole(admin, name) {
 export function grant(admin, name) {
   const keys = textInput();
   keys.placeholder = admin.api === "v2" ? "/app/*" : "app/*";
-  const access = h("select", {}, ["Read", "Read and write", "Write"].map((text) => h("option", {}, text)));
+  const access = accessChoice(["Read", "Read and write", "Write"]);
+  const offer = directoryOffer(admin.api, keys);
   openChange(admin, {
-    title: `Grant to ${printable(name)}`,
+    title: `Grant to ${spelledName(name)}`,
     action: "Grant",
-    content: [field("Keys", keys, "Enter a key, or a prefix followed by *."), field("Access", access)],
-    calls: (table) => admin.dialect.grant(named(table.roles, name), { keys: keys.value, read: access.value !== "Write", write: access.value !== "Read" }),
+    content: [field("Keys", keys, "Enter a key, or a prefix followed by *."), offer.element, field("Access", access.element, "The role keeps the access that it already has.")],
+    before: offer.accepts,
+    calls: (table) => admin.dialect.grant(named(table.roles, name), { keys: newName(keys, "The keys"), ...access.chosen() }),
   });
 }
 
@@ -115,12 +118,18 @@ export function grant(admin, name) {
  * @param {import("./model.js").Grant} granted
  */
 export function revoke(admin, name, granted) {
+  const access = granted.read && granted.write ? accessChoice(["Read and write", "Read", "Write"]) : undefined;
+  const revoked = () => ({ ...granted, ...access?.chosen() });
+  const effect = h("p");
+  const explain = () => fill(effect, losers(admin, name), ` will lose this role's permission to ${accessOf(revoked())} `, h("code", {}, markedName(granted.keys)), ".");
+  access?.element.addEventListener("change", explain);
+  explain();
   openChange(admin, {
-    title: `Revoke from ${printable(name)}?`,
+    title: `Revoke from ${spelledName(name)}?`,
     action: "Revoke",
     danger: true,
-    content: h("p", {}, losers(admin, name), ` will lose this role's permission to ${accessOf(granted)} `, h("code", {}, printable(granted.keys)), "."),
-    calls: (table) => admin.dialect.revoke(named(table.roles, name), granted),
+    content: [access && field("Access", access.element), effect],
+    calls: (table) => admin.dialect.revoke(named(table.roles, name), revoked()),
   });
 }
 
@@ -141,8 +150,20 @@ function losers({ api, shown }, role) {
  */
 function named(list, name) {
   const found = list.find((item) => item.name === name);
-  if (!found) throw new Error(`${printable(name)} no longer exists`);
+  if (!found) throw new Error(`${spelledName(name)} no longer exists`);
   return found;
+}
+
+/** @type {(input: HTMLInputElement, what: string) => string} refuses a name that would look like another */
+function newName({ value }, what) {
+  if (hasOuterSpace(value)) throw new Error(`${what} cannot begin or end with a space`);
+  return value;
+}
+
+/** @type {(choices: string[]) => {element: HTMLElement, chosen: () => {read: boolean, write: boolean}}} */
+function accessChoice(choices) {
+  const element = h("select", {}, choices.map((text) => h("option", {}, text)));
+  return { element, chosen: () => ({ read: element.value !== "Write", write: element.value !== "Read" }) };
 }
 
 /** @returns {HTMLInputElement} */
@@ -158,7 +179,7 @@ function textInput() {
 function roleChoice({ roles }, held) {
   const boxes = roles.map(({ name }) => h("input", { type: "checkbox", checked: held.includes(name) }));
   return {
-    element: h("fieldset", { class: "role-choice" }, h("legend", {}, "Roles"), roles.map(({ name }, i) => h("label", {}, boxes[i], printable(name)))),
+    element: h("fieldset", { class: "role-choice" }, h("legend", {}, "Roles"), roles.map(({ name }, i) => h("label", {}, boxes[i], markedName(name)))),
     chosen: () => roles.filter((_, i) => boxes[i].checked).map(({ name }) => name),
   };
 }

@@ -1,8 +1,8 @@
 // The dialogs that enable and disable auth, and say what follows from it (docs/without-key.md).
 
-import { printable } from "../../core/bytes.js";
 import { h } from "../../core/dom.js";
 import { callers, otherApi, signIn } from "../../core/session.js";
+import { spelledName } from "../../core/spaces.js";
 import { notice } from "../../core/widgets.js";
 import { newPassword, openChange } from "./change.js";
 import { accessOf } from "./model.js";
@@ -20,7 +20,7 @@ export function enableAuth(admin) {
     content: [
       notice("warn", h("ul", { class: "consequences" },
         h("li", {}, guest.length > 0
-          ? `Clients without a password can only ${guest.map((grant) => `${accessOf(grant)} ${printable(grant.keys)}`).join(", ")}, as the role guest.`
+          ? `Clients without a password can only ${guest.map((grant) => `${accessOf(grant)} ${spelledName(grant.keys)}`).join(", ")}, as the role guest.`
           : `${api} clients without a password or certificate will lose access immediately.`),
         h("li", {}, callers[other].enabled
           ? `The ${other} root user will no longer manage ${api} users, and ${other} users will have no access to ${api} keys.`

@@ -16,8 +16,8 @@
  * @property {(name: string) => Call[]} deleteUser
  * @property {(name: string) => Call[]} addRole
  * @property {(name: string) => Call[]} deleteRole
- * @property {(role: Role, grant: Grant) => Call[]} grant replaces the role's access to these keys
- * @property {(role: Role, grant: Grant) => Call[]} revoke
+ * @property {(role: Role, grant: Grant) => Call[]} grant adds to the role's access to these keys
+ * @property {(role: Role, grant: Grant) => Call[]} revoke removes only the access that grant names
  * @property {(on: boolean) => Call[]} switchAuth
  */
 

@@ -4,6 +4,7 @@ import { printable } from "../../core/bytes.js";
 import { h } from "../../core/dom.js";
 import { icon } from "../../core/icons.js";
 import { callers } from "../../core/session.js";
+import { markedName } from "../../core/spaces.js";
 import { badge, card, empty, table } from "../../core/widgets.js";
 import { addRole, addUser, changeRoles, deleteRole, deleteUser, grant, revoke, setPassword } from "./dialogs.js";
 import { accessOf } from "./model.js";
@@ -18,7 +19,7 @@ import { accessOf } from "./model.js";
 export function usersCard(admin) {
   const { users } = admin.shown();
   const rows = users.map(({ name, roles }) => [
-    h("strong", { class: "name" }, printable(name)),
+    h("strong", { class: "name" }, markedName(name)),
     roleList(roles),
     [
       action("Roles", `Roles of ${name}`, () => changeRoles(admin, name)),
@@ -36,7 +37,7 @@ export function usersCard(admin) {
  */
 export function rolesCard(admin) {
   const rows = admin.shown().roles.map(({ name, grants }) => [
-    [h("strong", { class: "name" }, printable(name)), admin.api === "v2" && name === "guest" && h("small", {}, " without a password")],
+    [h("strong", { class: "name" }, markedName(name)), admin.api === "v2" && name === "guest" && h("small", {}, " without a password")],
     name === "root" ? h("span", { class: "muted" }, "Everything")
       : grantList(grants, (granted) => action(icon("close"), `Revoke ${granted.keys} from ${name}`, () => revoke(admin, name, granted))),
     name !== "root" && [
@@ -53,7 +54,7 @@ export function rolesCard(admin) {
  */
 export function roleList(roles) {
   if (roles.length === 0) return h("span", { class: "muted" }, "None");
-  return h("div", { class: "row" }, roles.map((role) => badge(role === "root" ? "warn" : "plain", printable(role))));
+  return h("div", { class: "row" }, roles.map((role) => badge(role === "root" ? "warn" : "plain", markedName(role))));
 }
 
 /**
@@ -64,7 +65,7 @@ export function roleList(roles) {
 export function grantList(grants, button) {
   if (grants.length === 0) return h("span", { class: "muted" }, "No keys");
   return h("div", { class: "row" }, grants.map((granted) =>
-    h("span", { class: "grant", "data-access": accessOf(granted) }, h("code", {}, printable(granted.keys)), " ", h("small", {}, accessOf(granted)), button?.(granted))));
+    h("span", { class: "grant", "data-access": accessOf(granted) }, h("code", {}, markedName(granted.keys)), " ", h("small", {}, accessOf(granted)), button?.(granted))));
 }
 
 /**

@@ -18,13 +18,18 @@ function change(kind, name, fields) {
   return [{ method: fields ? "PUT" : "DELETE", path: `v2/auth/${kind}s/${percentEncode(name)}`, headers, json: fields && { [kind]: name, ...fields } }];
 }
 
-/** @type {import("./model.js").Dialect["grant"]} */
-function setAccess(role, wanted) {
-  const held = role.grants.find((grant) => grant.keys === wanted.keys) ?? { read: false, write: false };
-  /** @type {(a: typeof held, b: typeof held) => object} */
-  const only = (a, b) => ({ kv: { read: a.read && !b.read ? [wanted.keys] : [], write: a.write && !b.write ? [wanted.keys] : [] } });
-  if (held.read === wanted.read && held.write === wanted.write) return [];
-  return change("role", role.name, { grant: only(wanted, held), revoke: only(held, wanted) });
+/**
+ * @param {"grant" | "revoke"} verb
+ * @param {import("./model.js").Role} role
+ * @param {import("./model.js").Grant} grant
+ * @returns {import("./model.js").Call[]} without what is so already, which the server would refuse
+ */
+function changeAccess(verb, role, grant) {
+  const held = role.grants.find(({ keys }) => keys === grant.keys);
+  /** @type {(access: "read" | "write") => string[]} */
+  const patterns = (access) => (grant[access] && Boolean(held?.[access]) === (verb === "revoke") ? [grant.keys] : []);
+  const kv = { read: patterns("read"), write: patterns("write") };
+  return kv.read.length + kv.write.length > 0 ? change("role", role.name, { [verb]: { kv } }) : [];
 }
 
 /** @type {import("./model.js").Dialect} */
@@ -46,8 +51,8 @@ export const v2 = {
   deleteRole: (name) => change("role", name),
   grant(role, grant) {
     if (!/^(\/|\*$)/.test(grant.keys)) throw new Error("A v2 key must begin with a slash, for example /app/*");
-    return setAccess(role, grant);
+    return changeAccess("grant", role, grant);
   },
-  revoke: (role, { keys }) => setAccess(role, { keys, read: false, write: false }),
+  revoke: (role, grant) => changeAccess("revoke", role, grant),
   switchAuth: (on) => [{ method: on ? "PUT" : "DELETE", path: "v2/auth/enable", headers }],
 };

@@ -24,6 +24,19 @@ export function patternOf(range) {
   return below ? `${key}*` : key.endsWith("*") ? `the single key ${key}` : key;
 }
 
+/** @typedef {{read: boolean, write: boolean}} Access */
+
+/** @type {(role: import("./model.js").Role, range: Range) => Access} what the role was granted for exactly this range */
+function accessTo({ grants }, { key, range_end: end }) {
+  const same = grants.filter(({ range }) => range?.key === key && range?.range_end === end);
+  return { read: same.some((grant) => grant.read), write: same.some((grant) => grant.write) };
+}
+
+/** @type {(role: import("./model.js").Role, range: Range, access: Access) => import("./model.js").Call} */
+function grantCall({ name }, range, { read, write }) {
+  return call("role/grant", { name, perm: { permType: `${read ? "READ" : ""}${write ? "WRITE" : ""}`, ...range } });
+}
+
 /** @type {import("./model.js").Dialect} */
 export const v3 = {
   async load(ask, known) {
@@ -53,10 +66,19 @@ export const v3 = {
   deleteUser: (name) => [call("user/delete", { name })],
   addRole: (name) => [call("role/add", { name })],
   deleteRole: (role) => [call("role/delete", { role })],
-  grant({ name }, { keys, read, write }) {
+  grant(role, { keys, read, write }) {
     const range = keys.endsWith("*") ? prefixRange(keys.slice(0, -1)) : { key: toBase64(toBytes(keys)) };
-    return [call("role/grant", { name, perm: { permType: `${read ? "READ" : ""}${write ? "WRITE" : ""}`, ...range } })];
+    const held = accessTo(role, range);
+    return [grantCall(role, range, { read: read || held.read, write: write || held.write })];
   },
-  revoke: ({ name }, { range }) => [call("role/revoke", { role: name, ...range })],
+  revoke(role, { range = { key: "" }, read, write }) {
+    const held = accessTo(role, range);
+    const left = { read: held.read && !read, write: held.write && !write };
+    const removal = call("role/revoke", { role: role.name, ...range });
+    if (!left.read && !left.write) return [removal];
+    // A grant replaces the access without a gap, but only in the first of the ranges that begin with the same key.
+    const isAlone = role.grants.filter((grant) => grant.range?.key === range.key).length === 1;
+    return [...isAlone ? [] : [removal], grantCall(role, range, left)];
+  },
   switchAuth: (on) => [call(on ? "enable" : "disable")],
 };

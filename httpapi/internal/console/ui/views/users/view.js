@@ -1,11 +1,11 @@
 // The view "Users": who the user is in one API, and for root its users and roles.
 
 import { fetchJSON } from "../../core/api.js";
-import { printable } from "../../core/bytes.js";
 import { fill, h, redraw } from "../../core/dom.js";
 import { repeat } from "../../core/loop.js";
 import { href } from "../../core/router.js";
-import { APIS, callers, isLocked, otherApi, rootApi } from "../../core/session.js";
+import { APIS, callers, isKnown, isLocked, otherApi, rootApi } from "../../core/session.js";
+import { markedName } from "../../core/spaces.js";
 import { badge, card, errorNotice, linkGroup, pageHeader } from "../../core/widgets.js";
 import { signInButton } from "./account.js";
 import { disableAuth, enableAuth } from "./enable.js";
@@ -21,10 +21,19 @@ export function mount(root, params, signal) {
   const api = APIS.find((one) => one === params.api) ?? APIS.find((one) => callers[one].enabled && callers[one].user) ?? APIS.find((one) => callers[one].enabled) ?? "v2";
   const { enabled } = callers[api];
   const [toggle, failure, lists] = [h("div"), h("div"), h("div", { class: "stack users" })];
+  const [state, explanation] = [h("div"), h("div", { class: "card-body stack" })];
   fill(root,
     pageHeader("Users", linkGroup("API", APIS.map((one) => [one, href("users", { api: one }), one === api]), "segments")),
-    card(`Authentication in ${api}`, [badge(enabled ? "good" : "warn", enabled ? "Enabled" : "Disabled"), toggle], h("div", { class: "card-body stack" }, identity(api))),
+    card(`Authentication in ${api}`, [state, toggle], explanation),
     failure, lists);
+  const drawState = () => {
+    const unknown = !enabled && !isKnown(api);
+    toggle.hidden = unknown;
+    redraw(state, unknown ? badge("plain", "Unknown") : badge(enabled ? "good" : "warn", enabled ? "Enabled" : "Disabled"));
+    redraw(explanation, unknown ? h("p", {}, "The server cannot tell at the moment whether it requires a password. The console keeps asking.") : identity(api));
+  };
+  drawState();
+  repeat(signal, 1000, drawState); // an outage is no change of the caller, so it does not mount the view again
   const as = rootApi(api);
   if (!as) return;
 
@@ -75,7 +84,7 @@ function identity(api) {
   return h("dl", { class: "identity" },
     h("dt", {}, "You are"),
     h("dd", { class: "row" }, user
-      ? [h("strong", { class: "name" }, printable(user)), h("span", { class: "muted" }, `by ${method}`)]
+      ? [h("strong", { class: "name" }, markedName(user)), h("span", { class: "muted" }, `by ${method}`)]
       : [api === "v2" ? "a guest" : "not signed in", signInButton(api)]),
     h("dt", {}, "Roles"), h("dd", {}, roleList(roles)),
     h("dt", {}, "Your permissions"), h("dd", {}, roles.includes("root") ? "Everything" : grantList(grants)));

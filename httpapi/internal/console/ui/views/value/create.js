@@ -15,9 +15,10 @@ import { Conflict, commit, putCalls } from "./store.js";
 
 /** @type {(api: import("./store.js").Api, dir: string) => Promise<void>} */
 export async function newKey(api, dir) {
-  // Escape closes a dialog at once, so the text is kept for the next.
-  const draft = drafts.get("new") ?? newDraft(undefined);
-  drafts.set("new", draft);
+  // Escape closes a dialog at once, so the text is kept for the next one in this directory.
+  const id = `new ${api} ${dir}`;
+  const draft = drafts.get(id) ?? newDraft(undefined);
+  drafts.set(id, draft);
   const input = keyInput(api === "v2" ? dir.replace(/\/?$/, "/") : dir), initial = input.value;
   const area = textArea(draft), syntax = syntaxNotice(draft, area), source = h("div", { class: "row spread" });
   const ttl = h("input", { name: "ttl", placeholder: "Never expires" });
@@ -31,12 +32,13 @@ export async function newKey(api, dir) {
     title: "New key",
     action: "Create",
     content: [
-      field("Key", input, "To enter an arbitrary byte, use an escape such as \\xff."),
+      field("Key", input, api === "v2" ? "An escape such as \\x09 stands for a character, and \\x5c for a backslash." : "To enter an arbitrary byte, use an escape such as \\xff."),
       api === "v2" && h("label", {}, isDir, "A directory"),
       value,
       field("Time to live", ttl, "Enter seconds, or a duration such as 1h 30m."),
     ],
     aside: curlButton(calls),
+    discard: () => drafts.delete(id),
     async submit() {
       const key = keyOf(api, input);
       const writes = calls();
@@ -45,7 +47,7 @@ export async function newKey(api, dir) {
       await commit(writes).catch((error) => {
         throw error instanceof Conflict ? new Error(`${printable(key)} already exists, and was not changed.`) : error;
       });
-      drafts.delete("new");
+      drafts.delete(id);
       toast("Created");
       return go(isDir.checked ? href("keys", { api, dir: key }) : keyHref(api, key));
     },

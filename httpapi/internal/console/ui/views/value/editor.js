@@ -21,12 +21,27 @@ import { fromEditable, toEditable } from "./text.js";
  * @property {boolean} [compact] for JSON on one line, which is edited formatted: whether it is saved on one line again
  * @property {string} expiry a choice of the editor
  * @property {string} ttl
+ * @property {[number, number]} selection
+ * @property {{top: number, left: number}} scroll
  */
 
 const LONGEST_FORMATTED = 4 << 20; // characters; a browser is slow to edit more
 
 /** @type {Map<string, Draft>} by API and key */
 export const drafts = new Map();
+
+/** Gets a "change" event when the draft of a key begins or ends. */
+export const draftEvents = new EventTarget();
+
+/** @type {(api: Api, key: string) => Draft | undefined} */
+export const draftOf = (api, key) => drafts.get(`${api} ${key}`);
+
+/** @type {(api: Api, key: string, draft: Draft | undefined) => void} */
+export function setDraft(api, key, draft) {
+  if (draft) drafts.set(`${api} ${key}`, draft);
+  else drafts.delete(`${api} ${key}`);
+  draftEvents.dispatchEvent(new Event("change"));
+}
 
 /** @type {(draft: Draft) => boolean} */
 export const isChanged = (draft) => draft.text !== draft.initial || draft.compact === false || draft.expiry !== "keep";
@@ -40,7 +55,7 @@ export function newDraft(base) {
   const stored = textOf(base), formatted = isCompactJSON(stored) ? formatJSON(stored) : undefined;
   const compact = formatted && formatted.length <= LONGEST_FORMATTED ? true : undefined;
   const text = (compact && formatted) || toEditable(stored);
-  return { base, initial: text, text, compact, expiry: "keep", ttl: "" };
+  return { base, initial: text, text, compact, expiry: "keep", ttl: "", selection: [0, 0], scroll: { top: 0, left: 0 } };
 }
 
 /** @type {(entry?: Entry) => string} */
@@ -49,9 +64,7 @@ const textOf = (entry) => (entry && toText(entry.value)) ?? "";
 /** @type {(draft: Draft) => Uint8Array} what it would save */
 export function valueOf({ base, text, compact }) {
   const stored = textOf(base);
-  if (!compact) return toBytes(fromEditable(stored, text));
-  // Broken JSON has no tokens to lay out, so its lines are only joined.
-  return toBytes(errorInJSON(text) ? text.replace(/\n */g, "") + stored.slice(stored.trimEnd().length) : spacedLike(stored, text));
+  return toBytes(compact && !errorInJSON(text) ? spacedLike(stored, text) : fromEditable(stored, text));
 }
 
 /** @type {(draft: Draft, area: HTMLTextAreaElement) => HTMLElement} says where a text that is meant as JSON is not */
@@ -76,7 +89,11 @@ export function textArea(draft) {
   const area = h("textarea", { "aria-label": "Value", spellcheck: "false", autocapitalize: "off" });
   area.oninput = () => (draft.text = area.value);
   area.value = draft.text;
-  area.setSelectionRange(0, 0);
+  area.setSelectionRange(...draft.selection);
+  area.onblur = () => (draft.selection = [area.selectionStart, area.selectionEnd]);
+  area.onscroll = () => {
+    if (area.isConnected) draft.scroll = { top: area.scrollTop, left: area.scrollLeft };
+  };
   return area;
 }
 
@@ -85,7 +102,8 @@ export function textArea(draft) {
  * @param {string} key
  * @param {Draft} draft
  * @param {() => unknown} done is called when the draft is saved or discarded
- * @returns {{element: HTMLElement, follow: (now?: Entry) => void}} follow tells it what the key is now
+ * @returns {{element: HTMLElement, follow: (now?: Entry) => void, resume: () => void}} follow tells it what the key is now.
+ *   resume scrolls to where the user was, which a browser forgets for an element that leaves the page
  */
 export function editor(api, key, draft, done) {
   const { base } = draft;
@@ -103,6 +121,9 @@ export function editor(api, key, draft, done) {
   showExpiry();
   const compact = h("input", { type: "checkbox", checked: draft.compact });
   compact.onchange = () => (draft.compact = compact.checked);
+  const offerCompact = () => (compact.disabled = draft.compact === undefined || Boolean(errorInJSON(area.value)));
+  area.addEventListener("input", offerCompact);
+  offerCompact();
   const element = h("form", { class: "stack editor", onsubmit: save }, warning, withLineNumbers(area), syntaxNotice(draft, area), failure,
     draft.compact !== undefined && h("label", {}, compact, "Save on one line, like the stored value"),
     h("div", { class: "row spread" },
@@ -112,7 +133,7 @@ export function editor(api, key, draft, done) {
   area.onkeydown = (event) => {
     if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) save(event);
   };
-  return { element, follow };
+  return { element, follow, resume: () => area.scrollTo(draft.scroll) };
 
   /** @type {(entry?: Entry) => void} */
   function follow(entry) {

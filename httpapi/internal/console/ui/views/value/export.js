@@ -16,6 +16,7 @@ export function exportDirectory(api, dir) {
   return openDialog({
     title: `Export ${isRoot ? "all keys" : printable(dir)} from ${api}`,
     action: "Export",
+    readsOnly: true,
     content: [
       h("p", {}, `The file will contain the keys, their values and their ${api === "v2" ? "TTLs, including hidden keys" : "leases"}. This command writes the same dump:`),
       command(`witanctl ${api === "v3" ? "v3 " : ""}dump${isRoot ? "" : ` ${dir[0] === "-" ? "-- " : ""}${quote(dir)}`} > ${quote(name)}`),

@@ -24,9 +24,18 @@ export function typedKey(api, input) {
   return cleanKey(api, toKey(toBytes(typed)));
 }
 
+/** @type {(api: import("./store.js").Api, input: HTMLInputElement) => string} a key or directory to write, which may be the root */
+export function destinationOf(api, input) {
+  const key = typedKey(api, input);
+  // v2 sends names in JSON, where each byte that is not UTF-8 becomes U+FFFD.
+  const unreadable = api === "v2" && /[\p{Cs}\ufffd]/u.exec(key)?.[0];
+  if (unreadable) throw new Error(`v2 cannot show this name, because ${printable(unreadable)} stands for a byte that is not valid UTF-8. To enter a backslash, write \\x5c.`);
+  return key;
+}
+
 /** @type {(api: import("./store.js").Api, input: HTMLInputElement) => string} */
 export function keyOf(api, input) {
-  const key = typedKey(api, input);
+  const key = destinationOf(api, input);
   if (key === cleanKey(api, "")) throw new Error("Enter a name for the key.");
   return key;
 }

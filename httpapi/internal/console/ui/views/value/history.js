@@ -1,11 +1,11 @@
 // The history of a key: its versions, the diff of two of them, and restore.
 
-import { printable } from "../../core/bytes.js";
 import { curlButton } from "../../core/curl.js";
 import { fill, h, redraw } from "../../core/dom.js";
 import { formatBytes, formatTime } from "../../core/format.js";
 import { go } from "../../core/router.js";
 import { may } from "../../core/session.js";
+import { markedName } from "../../core/spaces.js";
 import { badge, empty, errorNotice } from "../../core/widgets.js";
 import { diffView } from "./diffview.js";
 import { readCall } from "./store.js";
@@ -24,7 +24,8 @@ export function historyView({ api, key, link, replace }, signal) {
   let since = "";
   const open = () => (api === "v2" ? v2Versions : v3Versions)(key, signal, (start) => (since = start));
   const unit = api === "v2" ? "Index" : "Revision";
-  const failure = h("div"), list = h("div", { class: "stack" }, h("p", { class: "muted" }, "Loading…")), bar = h("div", { class: "row spread" }), changes = h("div");
+  const loading = h("p", { class: "muted" }, "Loading…");
+  const failure = h("div"), list = h("div", { class: "stack" }, loading), bar = h("div", { class: "row spread" }), changes = h("div");
   /** @type {Version[]} one more than is listed, if there is one, so that the last in the list has a diff */
   let versions = [];
   /** @type {Params} */
@@ -63,6 +64,7 @@ export function historyView({ api, key, link, replace }, signal) {
     } catch (error) {
       [versions, stale] = [[], true]; // a generator ends with its error
       if (!signal.aborted) fill(failure, errorNotice(error, load));
+      loading.remove();
       retry = setTimeout(() => element.isConnected && load(), 3000);
     }
     busy = false;
@@ -110,11 +112,19 @@ export function historyView({ api, key, link, replace }, signal) {
           choices.map((v) => h("option", { value: v.index, selected: v === from }, `${v.index} · ${v.action}`)))]),
       h("div", { class: "row", "data-index": to.index },
         curlButton(() => (api === "v2" ? historyCall(key) : readCall(api, key, to.value ? to.index : to.index - 1))),
-        to.value && to !== versions[0] && may(api, "write", key) && h("button", { class: "primary", onclick: () => to.value && replace("Restore", to.value) }, "Restore")),
+        may(api, "write", key) && restoreButton(to)),
     ]);
     const pair = `${from?.index} ${to?.index}`;
     if (pair !== compared) fill(changes, to && diffView(key, from?.value, to.value));
     compared = pair;
+  }
+
+  /** @type {(chosen: Version) => HTMLElement | undefined} for a deletion, it restores the value that was deleted */
+  function restoreButton(chosen) {
+    const restored = chosen.value ? chosen : versions[versions.indexOf(chosen) + 1];
+    const value = restored?.value;
+    if (!value || restored === versions[0]) return undefined;
+    return h("button", { class: "primary", title: `Restore the value of ${unit.toLowerCase()} ${restored.index}`, onclick: () => replace("Restore", value) }, "Restore");
   }
 
   /** @type {(version: Version, chosen: boolean) => HTMLElement} */
@@ -122,7 +132,7 @@ export function historyView({ api, key, link, replace }, signal) {
     return h("a", { href: link({ to: String(index), from: undefined }), "aria-current": chosen },
       h("span", { class: "number" }, index),
       h("span", {}, badge(!value ? "bad" : action === "Created" ? "good" : "plain", action)),
-      h("span", { class: "clip" }, user && printable(user)),
+      h("span", { class: "clip" }, user && markedName(user)),
       h("span", { class: "muted number" }, time && formatTime(new Date(time))),
       h("span", { class: "muted number" }, value && formatBytes(value.length)));
   }

@@ -10,7 +10,7 @@ import { badge, errorNotice, field, messageOf, notice, toast } from "../../core/
 import { diffView } from "./diffview.js";
 import { dryRun, isDocument } from "./document.js";
 import { LARGEST_DUMP, below, decodeFile, readDump } from "./dumpfile.js";
-import { keyInput, typedKey } from "./fields.js";
+import { destinationOf, keyInput } from "./fields.js";
 import { apply, compare, moved } from "./merge.js";
 import { sameValue } from "./store.js";
 import { summaryOf } from "./viewer.js";
@@ -144,7 +144,7 @@ async function review(title, api, source) {
     setTimeout(async () => {
       try {
         signal.throwIfAborted();
-        const planned = await source.plan(typedKey(api, input), signal);
+        const planned = await source.plan(destinationOf(api, input), signal);
         signal.throwIfAborted();
         shown = planned;
         fill(preview, planned.description);

@@ -12,7 +12,7 @@ import { empty, errorNotice, linkGroup, notice } from "../../core/widgets.js";
 import { elsewhere } from "../users/account.js";
 import { keyActions } from "./actions.js";
 import { contentView } from "./content.js";
-import { drafts, editor, newDraft } from "./editor.js";
+import { draftOf, editor, newDraft, setDraft } from "./editor.js";
 import { historyView } from "./history.js";
 import { review } from "./save.js";
 import { cleanKey, read } from "./store.js";
@@ -36,7 +36,6 @@ import { cleanKey, read } from "./store.js";
  */
 export function mountValue(root, { api, key, params }, signal) {
   key = cleanKey(api, key);
-  const id = `${api} ${key}`;
   /** @type {Entry | undefined} */
   let entry;
   /** @type {Entry | undefined} the last that existed */
@@ -57,7 +56,10 @@ export function mountValue(root, { api, key, params }, signal) {
     h("div", { class: "card-header" }, h("h2", { class: "mono" }, markSpaces(printable(key))), actions),
     tabs, h("div", { class: "card-body stack" }, status, body)));
   draw();
-  repeat(signal, 100, (turn) => performance.now() >= due && load(turn), (error) => fill(status, errorNotice(error)));
+  repeat(signal, 100, (turn) => performance.now() >= due && load(turn), (error) => {
+    fill(status, errorNotice(error));
+    if (!loaded) fill(absent);
+  });
   return {
     refresh,
     update(next) {
@@ -98,7 +100,7 @@ export function mountValue(root, { api, key, params }, signal) {
   /** Shows the tab that the URL names. */
   function draw() {
     // A draft has the value in it. After a sign-out it waits, unseen, for somebody with a right to the key.
-    const draft = may(api, "read", key) || may(api, "write", key) ? drafts.get(id) : undefined;
+    const draft = may(api, "read", key) || may(api, "write", key) ? draftOf(api, key) : undefined;
     const inHistory = params.tab === "history", exists = entry && !entry.dir;
     editing = draft && (editing ?? editor(api, key, draft, endEditing));
     if (loaded) editing?.follow(entry);
@@ -117,10 +119,12 @@ export function mountValue(root, { api, key, params }, signal) {
     } else if (!draft && entry && exists) {
       content.show(entry, params.format);
     } else {
-      redraw(absent, loaded ? absence() : h("p", { class: "muted" }, "Loading…"));
+      redraw(absent, loaded ? absence() : !status.firstChild && h("p", { class: "muted" }, "Loading…"));
     }
     const wanted = inHistory ? (loaded ? history.element : absent) : editing?.element ?? (exists ? content.element : absent);
-    if (body.firstChild !== wanted) fill(body, wanted);
+    if (body.firstChild === wanted) return;
+    fill(body, wanted);
+    if (wanted === editing?.element) editing.resume();
   }
 
   /** @returns {HTMLElement} */
@@ -135,7 +139,7 @@ export function mountValue(root, { api, key, params }, signal) {
 
   /** Begins a draft. */
   function edit() {
-    drafts.set(id, newDraft(entry));
+    setDraft(api, key, newDraft(entry));
     if (params.tab) go(panel.link((params = { ...params, tab: undefined })));
     draw();
     body.querySelector("textarea")?.focus();
@@ -143,7 +147,7 @@ export function mountValue(root, { api, key, params }, signal) {
 
   /** @returns {Promise<void>} */
   async function endEditing() {
-    drafts.delete(id);
+    setDraft(api, key, undefined);
     await load(signal).catch(draw); // the loop tries again, and shows the error
     actions.querySelector("button")?.focus();
   }

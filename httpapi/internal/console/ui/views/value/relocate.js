@@ -41,7 +41,7 @@ export function relocate(verb, api, from, isDir) {
 
 /** @type {(error: unknown) => boolean} */
 function isTooLarge(error) {
-  return error instanceof TooLarge || hasStatus(error, 413) || (error instanceof ApiError && /too many op|too large|larger than|at most|different key groups/.test(error.message));
+  return error instanceof TooLarge || hasStatus(error, 413) || (error instanceof ApiError && /too many op|too large|larger than|longer than --max-body|at most|different key groups/.test(error.message));
 }
 
 /** @type {(steps: import("./transfer.js").Plan) => Promise<string>} in one step if the limits allow, and else in two */

@@ -10,6 +10,7 @@ import { diffView } from "./diffview.js";
 import { errorInJSON } from "./json.js";
 import { concealed } from "./secrets.js";
 import { putCalls, read, sameValue, swap } from "./store.js";
+import { describeEndings } from "./text.js";
 import { formatsOf, viewer } from "./viewer.js";
 
 /** @typedef {import("./store.js").Entry} Entry */
@@ -41,7 +42,7 @@ export async function review(change, now) {
       conflict && h("div", { class: "grid" }, now ? version(key, "On the server", now.value) : base && version(key, "Last value", base.value), version(key, "Your version", value)),
       conflict && now && h("h3", {}, "Changes if you overwrite"),
       (!conflict || now) && diffView(key, now?.value, value),
-      h("p", { class: "muted" }, expiryText(change, now)),
+      h("p", { class: "muted" }, expiryText(change, now), " ", describeEndings(toText(value) ?? "")),
     ],
     aside: curlButton(async () => {
       const fresh = await read(api, key).catch(() => now);

@@ -25,12 +25,12 @@ export function hexLines(bytes) {
 /** @type {(text: string) => string} as a textarea holds it: each line ends with LF, and there is no BOM to type before */
 export const toEditable = (text) => text.replace(/^\ufeff/, "").replace(ENDING, "\n");
 
-/** @type {(original: string, edited: string) => string} undoes toEditable. A new line gets the ending that most lines have */
+/** @type {(original: string, edited: string) => string} undoes toEditable. A new line gets LF or CRLF, whichever more lines have */
 export function fromEditable(original, edited) {
   const bom = original.startsWith(BOM) ? BOM : "";
   const endings = original.match(ENDING) ?? [];
   const count = (/** @type {string} */ ending) => endings.filter((e) => e === ending).length;
-  const usual = ["\n", "\r\n", "\r"].sort((x, y) => count(y) - count(x))[0];
+  const usual = count("\r\n") > count("\n") ? "\r\n" : "\n";
   if (count(usual) === endings.length) return bom + edited.replaceAll("\n", usual);
 
   const a = toEditable(original).split("\n"), b = edited.split("\n");
@@ -46,5 +46,21 @@ export function fromEditable(original, edited) {
     for (let k = 0; k < change.added; k++) kept.push(byText.get(b[change.b + k])?.pop() ?? (k < change.removed ? endings[i + k] : usual));
     i += change.removed;
   }
-  return bom + b.map((line, k) => (k < b.length - 1 ? line + (kept[k] ?? usual) : line)).join("");
+  // Few programs take a lone CR for the end of a line, so it stays only between the two lines that it separated.
+  const aroundCR = new Set(endings.flatMap((ending, k) => (ending === "\r" ? `${a[k]}\n${a[k + 1]}` : [])));
+  for (let k = b.length - 2; k >= 0; k--) {
+    const ending = kept[k] ?? usual;
+    const joinsLF = b[k + 1].startsWith("\n"); // the two would become one CRLF
+    const isMisplaced = ending === "\r" && (joinsLF || !aroundCR.has(`${b[k]}\n${b[k + 1].replace(ENDING, "")}`));
+    b[k] += isMisplaced ? usual : ending;
+  }
+  return bom + b.join("");
+}
+
+/** @type {(text: string) => string | undefined} names the line endings, unless all are LF */
+export function describeEndings(text) {
+  const used = new Set(text.match(ENDING));
+  if (!used.has("\r\n") && !used.has("\r")) return undefined;
+  const names = [used.has("\n") && "LF", used.has("\r\n") && "CRLF", used.has("\r") && "a lone CR"];
+  return `Lines end with ${names.filter(Boolean).join(" or ")}.`;
 }

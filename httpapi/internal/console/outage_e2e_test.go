@@ -1,0 +1,74 @@
+//go:build e2e
+
+package console_test
+
+import (
+	"net/http"
+	"syscall"
+	"testing"
+
+	"github.com/witan-kv/witan/openapi/client/witantest"
+)
+
+func TestE2EWithoutAQuorum(t *testing.T) {
+	t.Parallel()
+	c := witantest.StartCluster(t, 3, "--bcrypt-cost=4")
+	send(t, http.MethodPut, c[0].URL+"/v2/auth/users/root", `{"user":"root","password":"pw"}`)
+	send(t, http.MethodPut, c[0].URL+"/v2/auth/enable", "")
+	p := openPage(t, c[0].URL, "#/cluster")
+	p.expectOutage()
+	p.expectStatus(http.StatusUnauthorized)
+	p.signInAs("root", "pw")
+	p.click("Backup")
+	c[1].Kill()
+	c[2].Kill()
+	p.within("#banner").see("No quorum")
+	p.click("Download")
+	p.see("select the option above")
+	p.shot("backup-no-quorum")
+	p.click("own copy")
+	if _, content := p.download("Download"); len(content) == 0 {
+		t.Error("the backup is empty")
+	}
+
+	p.open("#/users")
+	p.reload()
+	p.see("Authentication in v2")
+	p.waitFor(`/^(Enabled|Unknown)$/.test(document.querySelector("main .badge").textContent)`)
+	p.gone("full access", "Raft Internal Error")
+	p.shot("users-no-quorum")
+}
+
+func TestE2EUserCanLeaveAFrozenMember(t *testing.T) {
+	t.Parallel()
+	m := witantest.Start(t)
+	s := valueStore{t, m.URL, "v2"}
+	s.put("/key", "old")
+	p, panel := s.open("/key")
+	p.expectOutage()
+	panel.click("Edit")
+	panel.fill("Value", "new")
+	panel.click("Review and save")
+	m.Signal(syscall.SIGSTOP)
+	p.within("dialog").click("Save")
+	p.confirm("Cancel")
+	p.within(".toast").see("may or may not have been applied")
+	p.shot("outcome-unknown")
+	p.click("Dismiss")
+	m.Signal(syscall.SIGCONT)
+	if got := panel.value("Value"); got != "new" {
+		t.Errorf("the editor holds %q", got)
+	}
+	panel.click("Discard")
+	p.confirm("Discard")
+	panel.see("old")
+
+	p.open("#/cluster")
+	p.click("Backup")
+	m.Signal(syscall.SIGSTOP)
+	p.click("Download")
+	p.press("Escape")
+	p.waitFor(`!document.querySelector("dialog, .toast")`)
+	m.Signal(syscall.SIGCONT)
+	s.holds("/key", "old") // the save that was left has not gone on to its write
+}
