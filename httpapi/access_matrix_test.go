@@ -204,7 +204,7 @@ func (x *matrix) checkV2() {
 				method = http.MethodHead // which spares making it
 			}
 			c := classOfRank[need]
-			if _, differ := x.state.served[classServices]; differ && pattern == route.Instance {
+			if _, differ := x.state.served[classServices]; differ && strings.HasPrefix(pattern, route.Instance) {
 				c = classV3User // and then the keys of v2 are open
 			} else if differ && strings.HasPrefix(pattern, route.Services) {
 				c = classServices
@@ -220,7 +220,7 @@ func (x *matrix) checkV2() {
 
 // skips leaves out what TestAccessTable covers well enough.
 func (x *matrix) skips(pattern, method string) bool {
-	if pattern == route.Changes { // it needs all keys, which no class stands for
+	if pattern == route.Changes || pattern == route.Drain { // they need all keys or all services, which no class stands for
 		return true
 	}
 	switch isUse := slices.ContainsFunc(useDirs, func(dir string) bool { return strings.HasPrefix(pattern+"/", "/v2"+dir) }); {

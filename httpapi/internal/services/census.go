@@ -34,6 +34,7 @@ type census map[string]tally
 
 type tally struct {
 	instances  int
+	down       int       // instances that are down
 	inV2, inV3 bool      // where the service has or had keys
 	leasedAt   time.Time // when a census last saw a v3 instance with a lease
 }
@@ -52,9 +53,15 @@ func (c census) addInstance(name, api string, in service.Instance) {
 	c[name] = t
 }
 
+func (c census) addDown(name string, n int) {
+	t := c[name]
+	t.down += n
+	c[name] = t
+}
+
 // next takes the census that follows c, from the member's own copy.
 func (c census) next(ctx context.Context, p *Policy) (census, error) {
-	q := Query{Rights: p.relax(ctx, allRights(p.guard)), census: census{}}
+	q := Query{Rights: p.relax(ctx, allRights(p.guard)), Down: true, census: census{}}
 	if _, err := Read(ctx, p.source, q); err != nil {
 		return nil, err
 	}
