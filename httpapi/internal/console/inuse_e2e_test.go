@@ -53,6 +53,24 @@ func TestE2EInUse(t *testing.T) {
 	u.leases()
 }
 
+func TestE2ELastServingInstance(t *testing.T) {
+	t.Parallel()
+	const warning = "This is the last serving instance of web"
+	m := witantest.Start(t)
+	send(t, "PUT", m.URL+"/v2/services/web/a?ttl=600", `{"address":"10.0.0.1:80","tags":["canary"]}`)
+	send(t, "PUT", m.URL+"/v2/services/web/b?ttl=600", `{"address":"10.0.0.2:80"}`)
+	p := openPage(t, m.URL, "#/in-use?list=services&name=web")
+	p.row("10.0.0.2:80").click("Drain")
+	p.within("dialog").gone(warning)
+	p.submitDialog("Drain")
+	p.row("10.0.0.2:80").see("Draining")
+	p.fill("Filter by", "CANARY")
+	p.see("1 instance")
+	p.row("10.0.0.1:80").click("Drain")
+	p.within("dialog").see(warning)
+	p.shot("in-use-last-instance")
+}
+
 // picture is shot for a page that has no parts of its own to audit. It takes no time unless screenshots are wanted.
 func (u inUse) picture(name string) {
 	u.t.Helper()
@@ -228,9 +246,13 @@ func (u inUse) locks() {
 	u.choose("API", "v2")
 	u.fill("Name or directory", "ci/render")
 	u.press("Enter")
-	u.see("Holders 2 of 2", "gpu-c Holder", "gpu-a Holder", "gpu-b Waiting 1")
+	u.see("Holders 2 of 2", "gpu-c Holder", "gpu-a Holder", "gpu-b Waiting 1", "open the holder's key and delete it")
+	u.picture("in-use-other-lock")
 	u.open("#/in-use?api=v2&lock=/../locks/migration/") // a link cannot lead out of the keys
 	u.see("pid 92 Holder", "1 contender")
+	if !u.offers("Break") {
+		u.t.Error("a lock that was found by its directory cannot be broken")
+	}
 	u.open("#/in-use?list=locks&name=..")
 	u.see("This name cannot be shown here")
 }
@@ -264,7 +286,7 @@ func (u inUse) queues() {
 		if err := json.Unmarshal([]byte(send(u.t, "POST", mail+"/claims?maxTries=1", "")), &claim); err != nil {
 			u.t.Fatal(err)
 		}
-		send(u.t, "DELETE", mail+"/claims/"+url.PathEscape(claim.ID)+"?fail="+url.QueryEscape("bounced "+markupName), "")
+		send(u.t, "DELETE", mail+"/claims/"+url.PathEscape(claim.ID)+"?fail="+url.QueryEscape("bounced "+markupName+strings.Repeat(" again", 30)+" for good"), "")
 	}
 	long := "M\xfcller\n" + strings.Repeat("lorem ipsum ", 20) + "regards"
 	for _, request := range [][2]string{
@@ -311,6 +333,10 @@ func (u inUse) queues() {
 
 	u.click("Failed jobs")
 	u.row("ada@").see("bounced " + markupName)
+	u.row("ada@").click("Show")
+	u.within("dialog").see("Reason for the failure", "again for good")
+	u.picture("in-use-reason")
+	u.click("Close")
 	u.picture("in-use-failed")
 	u.row("ada@").click("Retry")
 	u.submitDialog("Retry")

@@ -39,6 +39,22 @@ func TestE2EWithoutAQuorum(t *testing.T) {
 	p.shot("users-no-quorum")
 }
 
+func TestE2EErrorsAreInPlainWords(t *testing.T) {
+	t.Parallel()
+	s := valueStore{t, witantest.Start(t).URL, "v3"}
+	s.put("key", "old")
+	p, panel := s.open("key")
+	panel.see("old")
+	p.eval(`{
+		const real = fetch;
+		const refusal = () => Response.json({ message: "etcdserver: mvcc: required revision is a future revision" }, { status: 400 });
+		window.fetch = async (url, options) => (url.endsWith("kv/range") ? refusal() : real(url, options));
+	}`, nil)
+	p.open(s.route("other"))
+	panel.see("This revision does not exist yet")
+	panel.gone("etcdserver", "mvcc", "Loading")
+}
+
 func TestE2EUserCanLeaveAFrozenMember(t *testing.T) {
 	t.Parallel()
 	m := witantest.Start(t)

@@ -123,7 +123,7 @@ export function explained(error) {
 }
 
 /**
- * Filters and pages a list that the server sends whole.
+ * Filters and pages a list that the server sends whole. The filter ignores case, as the tags of instances do.
  * @template T
  * @param {T[]} items
  * @param {Cursor} cursor
@@ -131,5 +131,5 @@ export function explained(error) {
  * @returns {T[]}
  */
 export function select(items, { q, skip }, textOf) {
-  return items.filter((item) => textOf(item).includes(q)).slice(skip);
+  return items.filter((item) => textOf(item).toLowerCase().includes(q.toLowerCase())).slice(skip);
 }

@@ -14,7 +14,7 @@ import { actionButton, alarming, figures, keyLink, noneYet, pageLink, pathOf, re
 /** @typedef {import("../../core/api.js").Api} Api */
 /** @typedef {{id: string, address: string, host: string, weight: number, tags: string[], meta: Record<string, string>, ttl?: number, api?: Api, down?: Outage}} Instance */
 /** @typedef {{reason: string, output?: string, since: string}} Outage */
-/** @typedef {Instance & {onDrainedHost: boolean}} Row */
+/** @typedef {Instance & {onDrainedHost: boolean, servesAlone: boolean}} Row */
 /** @typedef {import("./drains.js").Drain} Drain */
 /** @typedef {{name: string, instances: Instance[], down?: Instance[]}} Service */
 
@@ -73,10 +73,13 @@ export const services = {
     async read(cursor, signal, refresh) {
       /** @type {Service & {skipped: Skipped, drains?: Drain[]}} */
       const { instances, down = [], skipped, drains = [] } = await read(pathOf("services", name), signal);
-      const rows = [...byAddress(down), ...byAddress(instances)].map((one) => ({ ...one, onDrainedHost: drains.some(({ host }) => host === one.host) }));
+      const servingCount = serving(instances);
+      const rows = [...byAddress(down), ...byAddress(instances)].map((one) => ({
+        ...one, onDrainedHost: drains.some(({ host }) => host === one.host), servesAlone: servingCount === 1 && one.weight > 0 && !one.down,
+      }));
       return {
         items: select(rows, cursor, (one) => [one.id, one.address, ...one.tags, ...pairs(one)].join("\n")),
-        above: [figures({ Serving: serving(instances), Draining: instances.length - serving(instances), Down: down.length }),
+        above: [figures({ Serving: servingCount, Draining: instances.length - servingCount, Down: down.length }),
           ...drains.filter(({ host }) => rows.some((one) => one.host === host)).map((drain) => drainNotice(drain, refresh)),
           ...evaders({ name, instances }, drains).slice(0, MOST_SKIPPED), readOnly(`/services/${name}`, "drain an instance")],
         below: leftOut(skipped),
@@ -137,16 +140,17 @@ function leftOut(skipped) {
 
 /**
  * @param {string} service
- * @param {Instance} instance
+ * @param {Row} row
  * @returns {import("./parts.js").Action} that drains or undrains it
  */
-function weighing(service, { id, address, weight }) {
+function weighing(service, { id, address, weight, servesAlone }) {
   const input = h("input", { type: "number", min: 1, max: 255, value: 1, required: true });
   const action = weight ? "Drain" : "Undrain";
   return {
     action, title: `${action} ${short(address)}`,
     content: weight
-      ? h("p", {}, `The instance's weight changes from ${weight} to 0, so clients stop choosing it. It stays registered, and remains drained when it renews its registration.`)
+      ? [h("p", {}, `The instance's weight changes from ${weight} to 0, so clients stop choosing it. It stays registered, and remains drained when it renews its registration.`),
+        servesAlone && notice("warn", `This is the last serving instance of ${short(service)}. After the drain, clients will find none.`)]
       : field("Weight", input, "The instance's share of the traffic. Its previous weight was not saved."),
     call: () => ({ method: "PATCH", path: pathOf("services", service, id), json: { weight: weight ? 0 : input.valueAsNumber } }),
   };
