@@ -5,7 +5,7 @@ import { fill, h } from "../../core/dom.js";
 import { formatCount, formatTime } from "../../core/format.js";
 import { icon } from "../../core/icons.js";
 import { mayBelow } from "../../core/session.js";
-import { markSpaces } from "../../core/spaces.js";
+import { markSpaces, markedName } from "../../core/spaces.js";
 import { badge, errorNotice, notice } from "../../core/widgets.js";
 import { diffView } from "../value/diffview.js";
 import { below } from "../value/dumpfile.js";
@@ -51,7 +51,7 @@ function expandableRow(context, group) {
     h("span", {}, names, edits.length > MAX_NAMES && ` and ${formatCount(edits.length - MAX_NAMES)} more`));
   const summary = h("tr", { class: "history-row" },
     h("td", { class: "number" }, time ? formatTime(new Date(time)) : "Unknown"),
-    context.api === "v2" && h("td", { class: "history-user" }, user ? printable(user) : h("span", { class: "muted", title: "No user was recorded" }, "—")),
+    context.api === "v2" && h("td", { class: "history-user" }, user ? markedName(user) : h("span", { class: "muted", title: "No user was recorded" }, "—")),
     h("td", { class: "history-counts" }, group.length > 1 ? badge("warn", `Changed ${formatCount(group.length, "time")}`) : countBadges(edits)),
     h("td", { class: "history-keys" }, toggle),
     h("td", { class: "number muted" }, index));

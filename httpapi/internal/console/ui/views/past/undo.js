@@ -154,7 +154,7 @@ function warnings({ notices, warnings: texts = [], counts }) {
       case "moved": return notice("bad", `These keys were moved here from another directory, so this undo would delete the only copy: ${names(keys.length)}`);
       case "expiring": return notice("warn", `These keys will be skipped, because they or their directory had a TTL or a lease: ${names(counts.expiring)}`,
         h("p", {}, "To get one back, open the key and choose Restore in its History tab. To get all back, choose \"Roll back to before this change\" ",
-          "on the History page, and include the expiring keys."));
+          "on the History page, and include the expiring keys. That also reverts later changes."));
       case "outside": return notice("warn", "This reverts only part of the change, which also affected keys outside this directory", keys.length ? `: ${names(counts.outside)}` : ".");
       case "directoryTTL":
       case "incomplete": return false; // their checkboxes explain them
