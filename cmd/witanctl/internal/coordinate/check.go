@@ -100,30 +100,35 @@ func (c *check) scheme() string {
 	return ""
 }
 
-// repeat runs the check until ctx ends, logs each change of its state, and sends the results that count.
-func (c *check) repeat(ctx context.Context, app *cli.App, address string, results chan<- *recipe.Failure) {
-	failures := c.failures - 1 // an instance that is not listed yet gets no second chance
-	passed := false
+// health is what the checks of an instance have shown. It outlasts a reload.
+type health struct {
+	listed   bool
+	failures int // in a row, while it is listed
+}
+
+// repeat runs the check until ctx ends, logs each change of its state, and sends whether the instance is down.
+func (c *check) repeat(ctx context.Context, app *cli.App, address string, h *health, results chan<- *recipe.Failure) {
+	loggedFailure := false
 	for again := true; again; again = cli.Sleep(ctx, c.interval) {
 		output, err := c.probe(ctx)
 		if ctx.Err() != nil {
 			return
 		}
 		var failure *recipe.Failure
-		if err == nil {
-			if !passed {
+		switch {
+		case err == nil:
+			if !h.listed {
 				app.Warnf("%s passes its check", address)
 			}
-			failures, passed = 0, true
-		} else {
-			failures++
-			if failures < c.failures {
-				continue
-			}
-			if failures == c.failures {
+			*h, loggedFailure = health{listed: true}, false
+		case h.listed && h.failures+1 < c.failures: // an instance that is not listed yet gets no second chance
+			h.failures++
+		default:
+			if !loggedFailure {
 				logFailure(app, address, err, output)
 			}
-			failure, passed = c.failure(err, output), false
+			*h, loggedFailure = health{}, true
+			failure = c.failure(err, output)
 		}
 		select {
 		case results <- failure:

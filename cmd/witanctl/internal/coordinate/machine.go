@@ -43,8 +43,9 @@ type machine struct {
 // runningInstance is a goroutine that keeps an instance registered.
 type runningInstance struct {
 	definition
-	cancel context.CancelCauseFunc
-	done   chan struct{}
+	instance *instance // belongs to the goroutine until done is closed
+	cancel   context.CancelCauseFunc
+	done     chan struct{}
 }
 
 // bind adds the form with --config to register. It comes last, because that form handles SIGHUP itself.
@@ -87,6 +88,9 @@ func (m *machine) run(ctx context.Context) error {
 		return err
 	}
 	if m.validate {
+		for _, d := range definitions {
+			m.instance(d).warnOfDNS()
+		}
 		return m.app.Result(map[string]int{"instances": len(definitions)}, "%s is valid: %s", m.file, cli.Count(len(definitions), "instance"))
 	}
 	if err := m.connect(ctx, definitions); err != nil {
@@ -154,13 +158,13 @@ func (m *machine) apply(ctx context.Context, definitions []definition) {
 // start runs an instance, after the one that it replaces, if any, has ended.
 func (m *machine) start(ctx context.Context, d definition, replaced *runningInstance) *runningInstance {
 	ctx, cancel := context.WithCancelCause(ctx)
-	r := &runningInstance{definition: d, cancel: cancel, done: make(chan struct{})}
 	in := m.instance(d)
+	r := &runningInstance{definition: d, instance: in, cancel: cancel, done: make(chan struct{})}
 	in.warnOfDNS()
 	go func() {
 		defer close(r.done)
 		if replaced != nil {
-			replaced.handOver()
+			r.takeOver(ctx, replaced)
 		}
 		var warning sync.WaitGroup
 		defer warning.Wait()
@@ -170,15 +174,22 @@ func (m *machine) start(ctx context.Context, d definition, replaced *runningInst
 	return r
 }
 
-// handOver ends the goroutine, and leaves the instance listed, or drained, for its successor. But if the file has drained
-// it, it deregisters: weight 0 outlasts any other end, and the file could not raise it again.
-func (r *runningInstance) handOver() {
-	if *r.attributes.Weight == 0 {
-		r.cancel(nil)
-	} else {
-		r.cancel(recipe.ErrHandedOver)
+// takeOver ends the goroutine of an earlier definition, which leaves the instance as it is. A weight that was set by
+// hand stays, unless the file has a new one.
+func (r *runningInstance) takeOver(ctx context.Context, replaced *runningInstance) {
+	replaced.cancel(recipe.ErrHandedOver)
+	<-replaced.done
+	in, weight := r.instance, *r.attributes.Weight
+	in.health = replaced.instance.health
+	if weight == *replaced.attributes.Weight {
+		in.attributes.Weight = replaced.instance.attributes.Weight
+		return
 	}
-	<-r.done
+	// A registration could not raise a weight of 0, or tell it to the drain of the host.
+	err := in.registry.SetWeight(ctx, in.address, weight)
+	if err != nil && !errors.Is(err, recipe.ErrNotListed) && ctx.Err() == nil {
+		in.app.Warnf("%s may keep its old weight: %s", in.label, cli.Message(err))
+	}
 }
 
 func (m *machine) instance(d definition) *instance {

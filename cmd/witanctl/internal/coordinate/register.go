@@ -31,7 +31,8 @@ type instance struct {
 
 	attributes recipe.Attributes // as given, and then as they were last listed
 
-	check check
+	check  check
+	health health
 
 	stopDelay time.Duration
 }
@@ -240,7 +241,7 @@ func (in *instance) keepListed(ctx context.Context) (err error) {
 	defer checking.Wait()
 	defer cancel()
 	results := make(chan *recipe.Failure)
-	checking.Go(func() { in.check.repeat(ctx, in.app, in.label, results) })
+	checking.Go(func() { in.check.repeat(ctx, in.app, in.label, &in.health, results) })
 	in.attributes, err = in.registry.RegisterChecked(ctx, in.address, in.attributes, results)
 	return err
 }
