@@ -27,6 +27,10 @@ var usersInForce = decision{
 }
 
 var (
+	bareAddress = decision{
+		"A setting such as redis:7 was published as an instance.",
+		"A v3 key without a lease is an instance only if",
+	}
 	backupNeedsQuorum = decision{
 		"A member that was cut off gave a backup without the latest writes, and the command succeeded.",
 		"`witanctl backup` fails without a quorum",
@@ -80,6 +84,7 @@ var differences = []difference{
 		`{"user":"root","roles":[{"role":"root","permissions":{"kv":{"read":["/*"],"write":["/*"]}}}]}]}`, usersInForce},
 	{"b35bae42", "keyed.txt", 12, `root GET /v2/auth/roles: 200 {"roles":[{"role":"app","permissions":{"kv":{"read":["app/*"],"write":["app/*"]}}},` +
 		`{"role":"root","permissions":{"kv":{"read":["/*"],"write":["/*"]}}}]}`, usersInForce},
+	{"c31cfb14", "testdata/unprotectedv2.txtar", 46, "no match for", bareAddress},
 	{"c31cfb14", "testdata/cluster/failure.txtar", 70, "exit status 1", backupNeedsQuorum},
 	{"c31cfb14", "testdata/cluster/failure.txtar", 71, "no match for", backupNeedsQuorum},
 	{"c31cfb14", "testdata/cluster/failure.txtar", 73, "no match for", backupNeedsQuorum},
