@@ -29,8 +29,8 @@ const (
 	defaultCheckTimeout  = 5 * time.Second
 )
 
-// check is the health check of an instance.
-type check struct {
+// healthCheck is the check of an instance.
+type healthCheck struct {
 	target            string // a URL or a shell command; "" if there is no check
 	interval, timeout time.Duration
 	failures          int // in a row, after which a listed instance is down
@@ -41,7 +41,7 @@ type check struct {
 	roots      *x509.CertPool // of caFile; see loadRoots
 }
 
-func (c *check) bind(cmd *cobra.Command) {
+func (c *healthCheck) bind(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&c.target, "check", "", "health check: an http(s):// URL, tcp://HOST:PORT or a shell command")
 	cmd.Flags().DurationVar(&c.interval, "check-interval", defaultCheckInterval, "time between health checks")
 	cmd.Flags().DurationVar(&c.timeout, "check-timeout", defaultCheckTimeout, "timeout for each health check")
@@ -51,7 +51,7 @@ func (c *check) bind(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&c.skipVerify, "check-skip-verify", false, "do not verify the certificate of an https:// check")
 }
 
-func (c *check) validate() error {
+func (c *healthCheck) validate() error {
 	switch {
 	case c.interval <= 0 || c.timeout <= 0:
 		return cli.Usagef("--check-interval and --check-timeout must be above 0")
@@ -72,7 +72,7 @@ func (c *check) validate() error {
 }
 
 // loadRoots reads the CA file, if there is one.
-func (c *check) loadRoots() error {
+func (c *healthCheck) loadRoots() error {
 	if c.caFile == "" {
 		return nil
 	}
@@ -85,14 +85,14 @@ func (c *check) loadRoots() error {
 }
 
 // equal compares the certificates too, because the CA file may have changed.
-func (c *check) equal(other check) bool {
+func (c *healthCheck) equal(other healthCheck) bool {
 	sameRoots := c.roots.Equal(other.roots)
 	other.roots = c.roots
 	return sameRoots && *c == other
 }
 
 // scheme returns tcp, http or https, or "" for a command.
-func (c *check) scheme() string {
+func (c *healthCheck) scheme() string {
 	scheme, _, isURL := strings.Cut(c.target, "://")
 	if isURL && (scheme == "tcp" || scheme == "http" || scheme == "https") {
 		return scheme
@@ -107,7 +107,7 @@ type health struct {
 }
 
 // repeat runs the check until ctx ends, logs each change of its state, and sends whether the instance is down.
-func (c *check) repeat(ctx context.Context, app *cli.App, address string, h *health, results chan<- *recipe.Failure) {
+func (c *healthCheck) repeat(ctx context.Context, app *cli.App, address string, h *health, results chan<- *recipe.Failure) {
 	loggedFailure := false
 	for again := true; again; again = cli.Sleep(ctx, c.interval) {
 		output, err := c.probe(ctx)
@@ -144,7 +144,7 @@ func logFailure(app *cli.App, address string, err error, output string) {
 	}
 }
 
-func (c *check) failure(err error, output string) *recipe.Failure {
+func (c *healthCheck) failure(err error, output string) *recipe.Failure {
 	f := &recipe.Failure{Reason: "check failed: " + reasonOf(err)}
 	if c.storeOutput {
 		f.Output = output
@@ -182,7 +182,7 @@ func reasonOf(err error) string {
 }
 
 // probe runs the check once. output is the end of what a command has printed, or the start of a response's body.
-func (c *check) probe(ctx context.Context) (output string, err error) {
+func (c *healthCheck) probe(ctx context.Context) (output string, err error) {
 	switch c.scheme() {
 	case "tcp":
 		conn, err := (&net.Dialer{Timeout: c.timeout}).DialContext(ctx, "tcp", strings.TrimPrefix(c.target, "tcp://"))
@@ -206,7 +206,7 @@ func (e statusError) Error() string {
 }
 
 // probeHTTP uses a new connection and no proxy, so that it tests the instance itself.
-func (c *check) probeHTTP(ctx context.Context) (output string, err error) {
+func (c *healthCheck) probeHTTP(ctx context.Context) (output string, err error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.target, nil)
 	if err != nil {
 		return "", err

@@ -77,7 +77,7 @@ type definition struct {
 	label      string
 	ttl        time.Duration
 	attributes recipe.Attributes
-	check      check
+	check      healthCheck
 }
 
 func (d definition) equal(other definition) bool {
@@ -138,7 +138,7 @@ func (e serviceEntry) definition(dir string) (definition, error) {
 		label:       e.Name + " at " + address,
 		ttl:         e.TTL.or(recipe.DefaultTTL),
 		attributes:  recipe.Attributes{Weight: &weight, Tags: e.Tags, Meta: e.Meta},
-		check: check{
+		check: healthCheck{
 			target: e.Check, interval: e.CheckInterval.or(defaultCheckInterval), timeout: e.CheckTimeout.or(defaultCheckTimeout),
 			failures: e.CheckFailures.or(1), storeOutput: e.CheckStoreOutput, caFile: e.CheckCAFile, skipVerify: e.CheckSkipVerify,
 		},
@@ -165,7 +165,7 @@ func (e serviceEntry) definition(dir string) (definition, error) {
 
 // validateTarget rejects a URL that could never pass, and would unlist a healthy instance at a reload. Its errors
 // leave the URL out, because it may have a secret.
-func (c *check) validateTarget() error {
+func (c *healthCheck) validateTarget() error {
 	switch c.scheme() {
 	case "":
 		if looksLikeURL.MatchString(c.target) {

@@ -31,7 +31,7 @@ type instance struct {
 
 	attributes recipe.Attributes // as given, and then as they were last listed
 
-	check  check
+	check  healthCheck
 	health health
 
 	stopDelay time.Duration
