@@ -68,8 +68,8 @@ func (x instanceRoutes) registry(name string) recipe.Registry {
 }
 
 // checked runs RegisterChecked until the test ends, and returns a function that reports a result and lets it take effect.
-func (x instanceRoutes) checked(name, address string, weight int) (report func(*recipe.Failure)) {
-	registry, results := x.registry(name), make(chan *recipe.Failure)
+func (x instanceRoutes) checked(name, address string, weight int) (report func(*recipe.DownError)) {
+	registry, results := x.registry(name), make(chan *recipe.DownError)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(x.t.Context()))
 	var running sync.WaitGroup
 	running.Go(func() {
@@ -81,7 +81,7 @@ func (x instanceRoutes) checked(name, address string, weight int) (report func(*
 		cancel()
 		running.Wait()
 	})
-	return func(f *recipe.Failure) {
+	return func(f *recipe.DownError) {
 		results <- f
 		time.Sleep(time.Second)
 	}
@@ -230,14 +230,14 @@ func (x instanceRoutes) flapping() {
 		report(nil)
 		x.expectStates(fmt.Sprint("web/a:1=", 3*max(1-i, 0)))
 		x.expect("PATCH web/a:1", `{"weight":0}`, 200, "")
-		report(&recipe.Failure{Reason: fmt.Sprint("failure\n", i)})
+		report(&recipe.DownError{Reason: fmt.Sprint("failure\n", i)})
 		x.expectStates(fmt.Sprintf("web/a:1=0(failure %d)", i))
 	}
 
 	// While the check keeps failing, nothing is written.
 	before := x.expectStates("web/a:1=0(failure 4)")
 	for range 5 {
-		report(&recipe.Failure{Reason: "another"})
+		report(&recipe.DownError{Reason: "another"})
 	}
 	if after := x.expectStates("web/a:1=0(failure 4)"); after.Index != before.Index {
 		x.t.Errorf("the index has moved from %d to %d", before.Index, after.Index)

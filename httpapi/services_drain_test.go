@@ -125,7 +125,7 @@ func (x instanceRoutes) drainRaces() {
 
 // A running registration sees the drain's 0, and asks for it when it returns.
 func (x instanceRoutes) drainedRegistry() {
-	sick := &recipe.Failure{Reason: "sick"}
+	sick := &recipe.DownError{Reason: "sick"}
 	report := x.checked("web", "a:1", 3)
 	report(nil)
 	x.request("PUT /v2/drains/a", `{"force":true}`, 200, "")

@@ -15,26 +15,26 @@ import (
 // downReportInterval is the time between two reports of an instance that stays down. Its record lasts for a day.
 const downReportInterval = time.Hour
 
-// ErrHandedOver, as the cause of a registration's context, leaves the instance as it is, because another
+// ErrHandedOver is a cause for a registration's context that leaves the instance as it is, because another
 // registration of the same address follows at once.
 var ErrHandedOver = errors.New("the registration is handed over")
 
-// Failure says why an instance is down. Everybody who may read the service can read it.
-type Failure struct {
+// DownError says why an instance is down. Everybody who may read the service can read it.
+type DownError struct {
 	Reason string // one line of up to 256 bytes, such as "HTTP status 503"; keep URLs and other secrets out of it
 	Output string // optional; its last 1024 bytes are stored
 }
 
-func (f *Failure) Error() string { return f.Reason }
+func (f *DownError) Error() string { return f.Reason }
 
 // RegisterChecked is [Registry.RegisterWith] for an instance that can be unhealthy. Send the result of each check to
 // results, where nil means that it has passed. The instance is listed from a pass until the next failure, and is
 // shown as down from then until the next pass. Nothing is written before the first result.
 //
-// When ctx ends, the instance is removed. But if the cause of ctx is a [*Failure], it stays visible as down.
+// When ctx ends, the instance is removed. But if the cause of ctx is a [*DownError], it stays visible as down.
 //
 // Only witan's services, in /services/NAME, can be shown as down. Elsewhere, an unhealthy instance is just unlisted.
-func (r Registry) RegisterChecked(ctx context.Context, address string, a Attributes, results <-chan *Failure) (Attributes, error) {
+func (r Registry) RegisterChecked(ctx context.Context, address string, a Attributes, results <-chan *DownError) (Attributes, error) {
 	g, err := r.registration(address, a)
 	if err != nil {
 		return a, err
@@ -48,7 +48,7 @@ func (r Registry) RegisterChecked(ctx context.Context, address string, a Attribu
 }
 
 // follow keeps the instance listed or down, as the latest result says, until ctx ends or a permanent error.
-func (g *registration) follow(ctx context.Context, result *Failure, results <-chan *Failure) error {
+func (g *registration) follow(ctx context.Context, result *DownError, results <-chan *DownError) error {
 	for ctx.Err() == nil {
 		var err error
 		if result, err = g.stay(ctx, result, results); err != nil {
@@ -60,10 +60,10 @@ func (g *registration) follow(ctx context.Context, result *Failure, results <-ch
 
 // stay keeps the state that a result stands for, and returns the first result of the other kind. None of its writes
 // is under way when it returns, so the next state's cannot be overtaken.
-func (g *registration) stay(ctx context.Context, first *Failure, results <-chan *Failure) (*Failure, error) {
+func (g *registration) stay(ctx context.Context, first *DownError, results <-chan *DownError) (*DownError, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	var latest atomic.Pointer[Failure]
+	var latest atomic.Pointer[DownError]
 	latest.Store(first)
 	done := make(chan error, 1)
 	go func() {
@@ -91,7 +91,7 @@ func (g *registration) stay(ctx context.Context, first *Failure, results <-chan 
 }
 
 // keepDown reports the latest failure now and after each downReportInterval, until ctx ends or a permanent error.
-func (g *registration) keepDown(ctx context.Context, latest func() *Failure) error {
+func (g *registration) keepDown(ctx context.Context, latest func() *DownError) error {
 	for {
 		_, err := retry(ctx, func() (struct{}, error) { return struct{}{}, g.markDown(context.WithoutCancel(ctx), latest()) })
 		if ctx.Err() != nil {
@@ -104,7 +104,7 @@ func (g *registration) keepDown(ctx context.Context, latest func() *Failure) err
 }
 
 // markDown swaps the instance for a down record, or removes its key where there are no such records.
-func (g *registration) markDown(ctx context.Context, f *Failure) error {
+func (g *registration) markDown(ctx context.Context, f *DownError) error {
 	body := g.body()
 	body["reason"] = cmp.Or(service.ShortReason(f.Reason), "failed")
 	body["output"] = service.LastOutput(f.Output)

@@ -68,12 +68,12 @@ func (g *registration) takeOver(ctx context.Context) (*client.Node, error) {
 	return n, err
 }
 
-// finish removes the instance, or marks it as down if a Failure has ended ctx. It returns the last attributes and err.
+// finish removes the instance, or marks it as down if a DownError has ended ctx. It returns the last attributes and err.
 func (g *registration) finish(ctx context.Context, err error) (Attributes, error) {
 	if errors.Is(context.Cause(ctx), ErrHandedOver) {
 		return g.attributes, err
 	}
-	failure, failed := errors.AsType[*Failure](context.Cause(ctx))
+	failure, failed := errors.AsType[*DownError](context.Cause(ctx))
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), min(g.ttl, cleanupTimeout))
 	defer cancel()
 	_, _ = retry(ctx, func() (none struct{}, err error) {

@@ -107,14 +107,14 @@ type health struct {
 }
 
 // repeat runs the check until ctx ends, logs each change of its state, and sends whether the instance is down.
-func (c *healthCheck) repeat(ctx context.Context, app *cli.App, address string, h *health, results chan<- *recipe.Failure) {
+func (c *healthCheck) repeat(ctx context.Context, app *cli.App, address string, h *health, results chan<- *recipe.DownError) {
 	loggedFailure := false
 	for again := true; again; again = cli.Sleep(ctx, c.interval) {
 		output, err := c.probe(ctx)
 		if ctx.Err() != nil {
 			return
 		}
-		var failure *recipe.Failure
+		var failure *recipe.DownError
 		switch {
 		case err == nil:
 			if !h.listed {
@@ -144,8 +144,8 @@ func logFailure(app *cli.App, address string, err error, output string) {
 	}
 }
 
-func (c *healthCheck) failure(err error, output string) *recipe.Failure {
-	f := &recipe.Failure{Reason: "check failed: " + reasonOf(err)}
+func (c *healthCheck) failure(err error, output string) *recipe.DownError {
+	f := &recipe.DownError{Reason: "check failed: " + reasonOf(err)}
 	if c.storeOutput {
 		f.Output = output
 	}

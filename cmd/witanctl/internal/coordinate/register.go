@@ -221,16 +221,16 @@ func (in *instance) persist(ctx context.Context) {
 	}
 }
 
-// commandFailure returns a *recipe.Failure for the result of a command that has failed, and else nil.
+// commandFailure returns a *recipe.DownError for the result of a command that has failed, and else nil.
 func commandFailure(result error) error {
 	if result == nil {
 		return nil
 	}
-	return &recipe.Failure{Reason: fmt.Sprint("command failed: exit status ", cli.ExitCode(result))}
+	return &recipe.DownError{Reason: fmt.Sprint("command failed: exit status ", cli.ExitCode(result))}
 }
 
 // keepListed registers the address whenever it is healthy, until ctx ends. If the cause of that is a
-// *recipe.Failure, the instance stays visible as down.
+// *recipe.DownError, the instance stays visible as down.
 func (in *instance) keepListed(ctx context.Context) (err error) {
 	if in.check.target == "" {
 		in.attributes, err = in.registry.RegisterWith(ctx, in.address, in.attributes)
@@ -240,7 +240,7 @@ func (in *instance) keepListed(ctx context.Context) (err error) {
 	var checking sync.WaitGroup
 	defer checking.Wait()
 	defer cancel()
-	results := make(chan *recipe.Failure)
+	results := make(chan *recipe.DownError)
 	checking.Go(func() { in.check.repeat(ctx, in.app, in.label, &in.health, results) })
 	in.attributes, err = in.registry.RegisterChecked(ctx, in.address, in.attributes, results)
 	return err
