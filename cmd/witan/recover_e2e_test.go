@@ -50,7 +50,7 @@ func checksumOfDir(t *testing.T, dir string) uint32 {
 // TestE2ERecover loses a quorum, compares what is left, and goes on with one member.
 func TestE2ERecover(t *testing.T) {
 	settings, dirs := membersNamed(t, "a", "b", "c", "d"), []string{t.TempDir(), t.TempDir(), t.TempDir(), t.TempDir()}
-	members := startMembers(t, settings, dirs, "--groups", "2")
+	members := startMembers(t, settings, dirs, "--groups", "2", "--auth-guest", "all")
 	a, b := dirs[0], dirs[1]
 	change(t, members[0], `PUT /v2/auth/users/root {"user":"root","password":"secret"}`, "PUT /v2/auth/enable") // guests keep all keys
 	mustSetKey(t, members[1], "/k/early")
