@@ -95,7 +95,7 @@ func TestE2EEveryCommandEndsItsProcesses(t *testing.T) {
 		"elect":    "sh ctl.sh elect $NAME me --ttl 1h --kill-timeout 50ms -- sh job.sh",
 		"queue":    "witanctl queue push $NAME x; sh ctl.sh queue pop $NAME --ttl 1h --kill-timeout 50ms -- sh job.sh",
 		"register": "sh ctl.sh register $NAME a:1 --ttl 1h --kill-timeout 50ms -- sh job.sh",
-		"env":      "sh ctl.sh env $NAME --kill-timeout 50ms -- sh job.sh",
+		"env":      "sh ctl.sh env $NAME --allow-missing --kill-timeout 50ms -- sh job.sh",
 		// These may start daemons, so the job does not.
 		"health check": "sed -i s/setsid// job.sh; sh ctl.sh register $NAME a:1 --check 'sh job.sh' --check-timeout 1h",
 		"reload":       "sed -i s/setsid// job.sh; sh ctl.sh template job.sh out --reload 'sh job.sh'",
