@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
+	"strings"
 	"testing"
 )
 
@@ -87,7 +88,9 @@ func (s *site) loseAllMachines(t *testing.T) {
 	})
 	step(t, "from a damaged directory", func(t *testing.T) {
 		first.shell(t, "systemctl stop witan; rm -r /var/lib/witan/data/raft")
-		s.follow(t, recoveryPage, "A damaged data directory")
+		// The users are lost with the log, and the page names the flag for that case.
+		salvage := section(t, recoveryPage, "A damaged data directory")
+		s.do(t, instructions(strings.Replace(salvage, "export --salvage", "export --salvage --without-users", 1))...)
 		first.shell(t, "mv saved.db backup.wbk")
 		s.places["each old machine"] = s.all
 		s.follow(t, recoveryPage, "Empty an old machine")
