@@ -4,6 +4,7 @@ package releasetest
 
 import (
 	"cmp"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -223,7 +224,8 @@ func TestE2ELeftoverEtcdFolder(t *testing.T) {
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
-				c := newContainer(t, setUp{mount: "/etcd-data", args: "--data-dir /etcd-data"})
+				mayDowngrade := fmt.Sprint("WITAN_MAX_CLUSTER_VERSION=", r.clusterVersion())
+				c := newContainer(t, setUp{mount: "/etcd-data", env: mayDowngrade, args: "--data-dir /etcd-data"})
 				inDataDir := func(script string) {
 					run(t, "env", "etcdutl="+etcdutl, "snapshot="+c.mounts[1].Source+"/saved", "sh", "-ec", `cd "$0"; `+script, c.mounts[0].Source)
 				}
