@@ -2,6 +2,9 @@
 
 ARCH     ?= $(shell go env GOARCH)
 IMAGE    ?= witan:latest
+# kubeadm appends /etcd to its imageRepository, and needs a semantic version as the tag.
+KUBEADM_IMAGE ?= witan/etcd:$(VERSION:v%=%)
+DOCKER_BUILD  ?= docker build --force-rm
 PACKAGES ?= bin/packages
 # The image's CA certificates: those of Debian, Fedora, openSUSE or macOS.
 CA_FILE  ?= $(firstword $(wildcard /etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/ca-bundle.pem /etc/ssl/cert.pem))
@@ -27,7 +30,12 @@ image: bin/linux-$(ARCH) ## build the container image (IMAGE=witan:latest)
 	chmod 0755 $</*
 	$(QUICK_BUILD) go run ./scripts/notices $</NOTICES.txt $(<F)
 	chmod 0644 $</NOTICES.txt
-	docker build --quiet --force-rm --platform linux/$(ARCH) --label witan.image=$(IMAGE) --tag $(IMAGE) --file deployments/Dockerfile.prebuilt $<
+	$(DOCKER_BUILD) --quiet --platform linux/$(ARCH) --label witan.image=$(IMAGE) --tag $(IMAGE) --file deployments/Dockerfile.prebuilt $<
+
+.PHONY: image-kubeadm
+image-kubeadm: image ## build the image for kubeadm's static pod (KUBEADM_IMAGE=REPOSITORY/etcd:VERSION)
+	$(DOCKER_BUILD) --quiet --platform linux/$(ARCH) --label witan.image=$(KUBEADM_IMAGE) --tag $(KUBEADM_IMAGE) \
+	  --build-arg IMAGE=$(IMAGE) --file deployments/Dockerfile.kubeadm bin/linux-$(ARCH)/volume
 
 .PHONY: packages
 packages: bin/linux-$(ARCH) bin/share bin/doc bin/tools/nfpm ## build deb and rpm packages into bin/packages (ARCH=arm64)

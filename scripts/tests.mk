@@ -22,7 +22,7 @@ WEEKLY := every-step firefox fuzz torture-soak
 # CI runs quick.
 PARTS = actionlint spec race-short race e2e clients-on-oldest clients-on-newest spring generators schemathesis \
   etcd-clients programs \
-  test-bench kubernetes kube-apiserver deploytest deadclients simulate mutants \
+  test-bench kubernetes kube-apiserver kubeadm deploytest deadclients simulate mutants \
   $$(bin/torture list | awk '$$1 != "soak" && $$1 != "quick" { print "torture-" $$1 }')
 
 .PHONY: long

@@ -1,4 +1,4 @@
-# Publishes the archives, packages and image of a tag. The release stays a draft until all of them are uploaded.
+# Publishes the archives, packages and images of a tag. The release stays a draft until all of them are uploaded.
 name: release
 
 on:
@@ -37,15 +37,18 @@ jobs:
         run: make release ARGS=--snapshot=false
         env:
           GITHUB_TOKEN: ${{ github.token }}
-      - name: Push the image
+      - name: Push the images
         run: |
           image=ghcr.io/${GITHUB_REPOSITORY,,}:$(make version)
+          kubeadm=ghcr.io/${GITHUB_REPOSITORY,,}/etcd:$(make version)
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GITHUB_TOKEN"
           for arch in amd64 arm64; do
-            make image ARCH="$arch" IMAGE="$image-$arch"
+            make image-kubeadm ARCH="$arch" IMAGE="$image-$arch" KUBEADM_IMAGE="$kubeadm-$arch"
             docker push "$image-$arch"
+            docker push "$kubeadm-$arch"
           done
           docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
+          docker buildx imagetools create --tag "$kubeadm" "$kubeadm-amd64" "$kubeadm-arm64"
         env:
           GITHUB_TOKEN: ${{ github.token }}
       - name: Publish the release

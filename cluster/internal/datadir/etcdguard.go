@@ -12,7 +12,7 @@ import (
 )
 
 // etcd ignores witan's files, so it would serve an empty store from the same data directory, for example after
-// "kubeadm upgrade" has put etcd's image back. Before it opens anything, etcd tests the directory by writing a file
+// a rollback to etcd's image. Before it opens anything, etcd tests the directory by writing a file
 // .touch, and exits if that fails. A directory of that name makes it fail, even for root.
 //
 // A directory named member would stop etcd too, but kubeadm takes that for etcd's data and overwrites it.

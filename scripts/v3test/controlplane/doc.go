@@ -7,5 +7,7 @@
 //   - make kube-apiserver runs the tests named TestKube…, with the real kube-apiserver, kube-controller-manager,
 //     kube-scheduler, kubectl and Helm. make bench-kube measures the store under them.
 //
+// make kubeadm needs neither. It runs the manifests that kubeadm writes, from the image.
+//
 // The package speaks HTTP and JSON, and imports nothing of Kubernetes, so that CI can lint it.
 package controlplane

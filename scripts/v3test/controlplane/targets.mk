@@ -15,6 +15,16 @@ KUBE_TEST  = $(V3TEST) go test -count=1 -vet=off -v -timeout 1h $(WITHOUT_NETWOR
 kube-apiserver: build bin/test/etcd-3.7 bin/test/etcdutl-3.7 $(KUBE_SERVER)/installed $(KUBE_CLIENT)/installed $(HELM_DIR)/helm ## run Kubernetes' control plane, kubectl and Helm on etcd and on witan; it needs root, micromamba and etcdctl
 	$(KUBE_TEST) -parallel 4 -run '^TestKube' $(ARGS)
 
+# buildah needs no daemon. Its images and containers stay below bin.
+BUILDAH := buildah --root $(CURDIR)/bin/test/images --runroot $(CURDIR)/bin/test/images/run --storage-driver vfs
+
+.PHONY: kubeadm
+kubeadm: build bin/test/etcd-3.7 bin/test/etcdutl-3.7 $(KUBE_SERVER)/installed ## run kubeadm's manifests from the image that the manual builds for it; it needs root, micromamba, buildah and etcdctl
+	rm -rf bin/test/images
+	$(MAKE) image-kubeadm DOCKER_BUILD="$(BUILDAH) build --isolation chroot --format docker --pull-never" \
+	  KUBEADM_IMAGE=registry.example.com/witan/etcd:$(VERSION)
+	$(KUBE_TEST) -run '^TestStaticPods$$' -buildah "$(BUILDAH)" $(ARGS)
+
 .PHONY: bench-kube
 bench-kube: build bin/etcd-3.7 $(KUBE_SERVER)/installed ## compare with etcd 3.7 under Kubernetes' control plane, in about 10 minutes; it needs root and micromamba
 	$(KUBE_TEST) -run '^TestBenchmark$$' -rounds 3 $(ARGS)
