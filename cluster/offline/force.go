@@ -20,7 +20,7 @@ import (
 // again only after a start without it. A flag that was left in a unit file must not remove the
 // members that were added since.
 func PrepareStart(ctx context.Context, c Config, lock *datadir.Lock, force bool) (*datadir.Identity, error) {
-	if err := resumeRecovery(ctx, &c, lock); err != nil {
+	if err := new(Recovered).resume(ctx, &c, lock); err != nil {
 		return nil, err
 	}
 	id, err := datadir.LoadIdentity(c.DataDir)

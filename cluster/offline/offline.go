@@ -83,13 +83,7 @@ func (c *Config) log() zerolog.Logger { return c.Logger.With().Str("component", 
 // lockStopped locks the directory of a stopped member and loads its identity. It rejects a
 // directory with an unfinished restore or recovery.
 func lockStopped(dir string) (id *datadir.Identity, _ *datadir.Lock, err error) {
-	if err := checkHasIdentity(dir); err != nil { // before the lock adds a file
-		return nil, nil, err
-	}
-	lock, err := datadir.Borrow(dir)
-	if errors.Is(err, durable.ErrLocked) {
-		return nil, nil, fmt.Errorf("%w; stop the member first", err)
-	}
+	lock, err := borrowStopped(dir)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -97,6 +91,18 @@ func lockStopped(dir string) (id *datadir.Identity, _ *datadir.Lock, err error) 
 		return nil, nil, errors.Join(err, lock.Close())
 	}
 	return id, lock, nil
+}
+
+// borrowStopped is lockStopped without loading the identity.
+func borrowStopped(dir string) (*datadir.Lock, error) {
+	if err := checkHasIdentity(dir); err != nil { // before the lock adds a file
+		return nil, err
+	}
+	lock, err := datadir.Borrow(dir)
+	if errors.Is(err, durable.ErrLocked) {
+		return nil, fmt.Errorf("%w; stop the member first", err)
+	}
+	return lock, err
 }
 
 // loadStopped is lockStopped for a caller that has a lock.

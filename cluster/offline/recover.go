@@ -38,6 +38,7 @@ import (
 // changes of members are ignored: all other members are removed anyway, and this one must stay.
 //
 // Steps 3 and 4 are idempotent. If they are interrupted, the next start repeats them, whatever its flags are.
+// Only a salvage repeats them with a damaged log.
 
 // Recovered is the result of Recover.
 type Recovered struct {
@@ -56,6 +57,9 @@ type Recovered struct {
 // users in its logs. If it is interrupted, the member either still belongs to the old cluster, or its next start
 // finishes the recovery.
 func Recover(ctx context.Context, c Config) (r Recovered, err error) {
+	if c.Salvage && exists(filepath.Join(c.DataDir, datadir.NextIdentityFile)) {
+		return salvageInterrupted(ctx, &c)
+	}
 	id, lock, err := lockStopped(c.DataDir)
 	if err != nil {
 		return r, err
@@ -72,9 +76,6 @@ func Recover(ctx context.Context, c Config) (r Recovered, err error) {
 	if err := errors.Join(m.leaveCluster(ctx, next), m.close()); err != nil {
 		return r, fmt.Errorf("cluster: recover: %w", err)
 	}
-	r.Removed, r.FirstIndex = next.Removed, next.FirstIndex
-	r.TreeUsers, r.FlatUsers = userReports(next.Auth, next.V3Auth)
-	r.Unified = isUnified(next.V3Auth)
 	err = r.finish(&c, next)
 	return r, err
 }
@@ -159,8 +160,11 @@ func (m *member) firstNumber(c *Config) uint64 {
 	return origin.First(c.now(), highest, c.log())
 }
 
-// finish does step 4, and notes the state of the v3 key space.
+// finish does step 4, and notes the state of the new cluster.
 func (r *Recovered) finish(c *Config, next *datadir.Identity) error {
+	r.Removed, r.FirstIndex = next.Removed, next.FirstIndex
+	r.TreeUsers, r.FlatUsers = userReports(next.Auth, next.V3Auth)
+	r.Unified = isUnified(next.V3Auth)
 	dir := c.DataDir
 	for _, replica := range next.StoreReplicas() {
 		o := c.stores(next).Options(replica.Entry)

@@ -208,7 +208,7 @@ func TestRecoveryKeepsTheTail(t *testing.T) {
 	}
 }
 
-// The member cannot return to its old cluster, so it starts with what it has, and keeps the log.
+// The log may have had acknowledged writes, so only a salvage goes on with what is left. It keeps the log.
 func TestInterruptedRecoveryWithDamagedLog(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
@@ -216,6 +216,14 @@ func TestInterruptedRecoveryWithDamagedLog(t *testing.T) {
 		interruptRecovery(t, c, 0)
 		dir := c.Config(0).DataDir
 		spoil(t, dir, "raft/*/*/logdb-0/*.log")
+		if _, err := cluster.Open(t.Context(), *c.Config(0)); err == nil || !strings.Contains(err.Error(), "recover --apply --salvage") {
+			t.Fatalf("the start returned %v", err)
+		}
+		salvage := c.Config(0).Offline()
+		salvage.Salvage = true
+		if r, err := offline.Recover(t.Context(), salvage); err != nil || len(r.Damage.Faults) == 0 || r.Damage.UsersLost {
+			t.Fatalf("the salvage returned %+v, %v", r, err)
+		}
 		c.Restart(0)
 		users, _ := c.Nodes[0].LocalFlatAuth()
 		if _, err := os.Stat(filepath.Join(dir, "raft.damaged")); err != nil || !hasKey(t, c.Nodes[0], "/k") || len(users.Roles) != 1 {

@@ -4,12 +4,24 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/internal/shell"
 )
 
-// resumeRecovery does steps 3 and 4 of a recovery that was interrupted after step 2, and otherwise nothing.
-func resumeRecovery(ctx context.Context, c *Config, lock *datadir.Lock) error {
+// salvageInterrupted finishes an interrupted recovery, even if its log is damaged.
+func salvageInterrupted(ctx context.Context, c *Config) (r Recovered, err error) {
+	lock, err := borrowStopped(c.DataDir)
+	if err != nil {
+		return r, err
+	}
+	err = r.resume(ctx, c, lock)
+	return r, errors.Join(err, lock.Close())
+}
+
+// resume does steps 3 and 4 of a recovery that was interrupted after step 2, and otherwise nothing.
+func (r *Recovered) resume(ctx context.Context, c *Config, lock *datadir.Lock) error {
 	next, err := datadir.LoadNextIdentity(c.DataDir)
 	if err != nil || next == nil {
 		return err
@@ -19,15 +31,15 @@ func resumeRecovery(ctx context.Context, c *Config, lock *datadir.Lock) error {
 		return err
 	}
 	if id != nil && id.Started { // otherwise there is no log
-		if err := resumeTails(ctx, c, id, next, lock); err != nil {
+		if err := r.resumeTails(ctx, c, id, next, lock); err != nil {
 			return fmt.Errorf("cluster: finish an interrupted recovery: %w", originalError(err, c.DataDir, c.DataDir))
 		}
 	}
-	return new(Recovered).finish(c, next)
+	return r.finish(c, next)
 }
 
 // resumeTails repeats step 3 for the member id, which is becoming next.
-func resumeTails(ctx context.Context, c *Config, id, next *datadir.Identity, lock *datadir.Lock) (err error) {
+func (r *Recovered) resumeTails(ctx context.Context, c *Config, id, next *datadir.Identity, lock *datadir.Lock) (err error) {
 	space := datadir.NewDiskSpace(lock, id.Groups, noHalt, c.log())
 	if err := space.Check(); err != nil {
 		return err
@@ -50,7 +62,6 @@ func resumeTails(ctx context.Context, c *Config, id, next *datadir.Identity, loc
 	if err != nil || len(m.groups) == 0 { // the log may be half removed
 		return err
 	}
-	// There is no way back to the old cluster, so a damaged log must not stop the start.
 	if err := m.salvageMeta(c); err != nil {
 		return err
 	}
@@ -58,9 +69,11 @@ func resumeTails(ctx context.Context, c *Config, id, next *datadir.Identity, loc
 	if err != nil {
 		return err
 	}
-	if len(short) > 0 {
-		log := c.log()
-		log.Warn().Strs("faults", m.damage.of(c.DataDir, c.DataDir).Faults).Msg("an interrupted recovery is finished with a damaged raft log")
+	r.Damage = m.damage.of(c.DataDir, c.DataDir)
+	r.Damage.UsersLost = false // next has them
+	if len(short) > 0 && !c.Salvage {
+		return fmt.Errorf("%s; the last writes before the recovery may be lost; restore a backup, or take what is left with: "+
+			"witan recover --apply --salvage %s", strings.Join(r.Damage.Faults, "; "), shell.Quote(c.DataDir))
 	}
 	if err := m.keepDamagedLog(); err != nil {
 		return err
