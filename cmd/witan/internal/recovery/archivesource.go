@@ -140,13 +140,16 @@ func (a *archiveSource) replay(ctx context.Context, at askedMoment, scratch stri
 // such a backup by itself, because the other members are restored with the moment that it prints.
 func (a *archiveSource) checkNewerBackup(ctx context.Context, target archive.Target, got *archive.Replayed, stderr io.Writer) error {
 	const newer = "a newer backup has changes that the archive lacks; to keep them, restore this file instead, without --at: "
+	const unknown = "cannot look for a newer backup beside the archive: "
+	anyway := "to restore the archive anyway, replace --at latest with --at " + timefmt.Format(got.At, a.zone)
 	names, err := target.List(ctx, "")
 	switch name, sameFounding := backups.NewerThan(got, names); {
+	case err != nil && a.needsNewest:
+		return fmt.Errorf("%s%w\n%s", unknown, err, anyway)
 	case err != nil:
-		command.Warn(stderr, "cannot look for a newer backup beside the archive: "+err.Error())
+		command.Warn(stderr, unknown+err.Error())
 	case sameFounding && a.needsNewest:
-		return fmt.Errorf("%s%s\nto restore the archive anyway, replace --at latest with --at %s",
-			newer, shell.Quote(target.Path(name)), timefmt.Format(got.At, a.zone))
+		return fmt.Errorf("%s%s\n%s", newer, shell.Quote(target.Path(name)), anyway)
 	case sameFounding:
 		command.Warn(stderr, newer+shell.Quote(target.Path(name)))
 	case name != "" && a.founding == "":
