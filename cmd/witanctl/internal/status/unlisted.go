@@ -2,9 +2,11 @@ package status
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
@@ -16,9 +18,9 @@ import (
 //
 // It reads the values, because a listing does not tell an address from JSON. It reads all of them, because with
 // separate users the listing has no instance of v3, although the member's DNS serves them.
-func unlistedByUpgrade(ctx context.Context, app *cli.App, listing service.Listing) (keys []string) {
+func unlistedByUpgrade(ctx context.Context, app *cli.App, listing service.Listing) (keys []string, err error) {
 	if isOldUnified := listing.Drains == nil && listing.APIs != nil; !isOldUnified {
-		return nil
+		return nil, nil
 	}
 	prefixes := []string{service.Dir + "/"}
 	for _, s := range listing.Services { // for a user who may read only some services
@@ -26,11 +28,13 @@ func unlistedByUpgrade(ctx context.Context, app *cli.App, listing service.Listin
 			prefixes = append(prefixes, service.Dir+"/"+s.Name+"/")
 		}
 	}
-	_ = app.DoV3(ctx, func(ctx context.Context, c *clientv3.Client) error { // a user who may read nothing learns nothing
+	err = app.DoV3(ctx, func(ctx context.Context, c *clientv3.Client) error {
 		for i, prefix := range prefixes {
 			found, err := c.Get(ctx, prefix, clientv3.WithPrefix(), clientv3.WithSerializable())
-			if err != nil {
+			if errors.Is(err, rpctypes.ErrPermissionDenied) || errors.Is(err, rpctypes.ErrUserEmpty) {
 				continue
+			} else if err != nil {
+				return err
 			}
 			for _, kv := range found.Kvs {
 				if kv.Lease == 0 && isUnlisted(string(kv.Key), string(kv.Value)) {
@@ -43,7 +47,7 @@ func unlistedByUpgrade(ctx context.Context, app *cli.App, listing service.Listin
 		}
 		return nil
 	})
-	return keys
+	return keys, err
 }
 
 // isUnlisted is for a key without a lease.
