@@ -106,6 +106,7 @@ func TestLargeValuesAreCachedOnlyForReaders(t *testing.T) {
 		_, ok := e.layers.cache.get([]byte(dataKey(path)))
 		return ok
 	}
+	e.layers.db.largeReads.add(heavyBytes)
 	e.write("/a", "small")
 	e.Flush()
 	e.write("/a", large)

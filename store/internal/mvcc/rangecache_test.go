@@ -70,7 +70,9 @@ func TestRangeCacheAgreesWithModel(t *testing.T) {
 		t.Run(fmt.Sprint(cacheBytes), func(t *testing.T) {
 			t.Parallel()
 			m := &scanModel{e: newCachingEngine(t, cacheBytes), rand: rand.New(rand.NewPCG(uint64(seed), 1)), now: map[string]string{}}
-			for range 1500 {
+			m.e.layers.db.large = leastLarge
+			for step := range 1500 {
+				m.e.layers.db.largeReads.heavy.Store(step/100%2 == 1)
 				m.step()
 				m.e.checkSpans()
 			}
@@ -97,8 +99,8 @@ func (m *scanModel) write() {
 	first, remove := m.rand.IntN(400), m.rand.IntN(5) < 2
 	for i := range 1 + m.rand.IntN(2)*m.rand.IntN(2)*m.rand.IntN(40) {
 		path, value := fmt.Sprintf("/%03d", first+i), fmt.Sprint(m.rand.Uint32())
-		if m.rand.IntN(50) == 0 {
-			value += strings.Repeat("x", maxSpanValue)
+		if m.rand.IntN(25) == 0 {
+			value += strings.Repeat("x", []int{leastLarge, maxSpanValue}[m.rand.IntN(2)])
 		}
 		if m.now[dataKey(path)] = value; remove {
 			value = ""

@@ -1,6 +1,9 @@
 package hub
 
-import "sync"
+import (
+	"sync"
+	"time"
+)
 
 // Config holds the parts of a hub.
 type Config[E, F any] struct {
@@ -8,7 +11,7 @@ type Config[E, F any] struct {
 	Registry  Registry[E, F] // empty, and used by this hub only
 	Source    Source[E, F]
 	Last      uint64 // the events up to this index are in Source
-	TailBytes int    // about this many bytes of the newest events are cached in memory
+	TailBytes int    // up to about this many bytes of the newest events are cached in memory
 }
 
 // Hub delivers one sequence of events to watchers. It is safe for concurrent use, but calls of
@@ -24,6 +27,7 @@ type Hub[E, F any] struct {
 	last      uint64 // everything at or below it has been published
 	tail      tail[E, F]
 	live      Registry[E, F]
+	lives     int                         // watchers in live
 	all       map[*Watcher[E, F]]struct{} // open watchers, live or catching up
 	closed    bool
 	stats     Stats            // except Polls, which is derived from all
@@ -87,10 +91,20 @@ func (h *Hub[E, F]) Publish(frontier uint64, events ...E) {
 			h.stats.Published += uint64(n)
 			h.tail.push(index, events[:n])
 			h.notifyLocked(index, events[:n])
+			h.ageTailLocked(index)
 		}
 		events = events[n:]
 	}
 	h.last = max(h.last, frontier)
+}
+
+// ageTailLocked drops old events from the tail, unless a watcher is catching up. It may need them, because
+// the Source can be compacted at any moment.
+func (h *Hub[E, F]) ageTailLocked(newest uint64) {
+	recent := h.tail.age(newest, time.Now())
+	if h.lives == len(h.all) {
+		h.tail.evict(leastTailBytes, recent)
+	}
 }
 
 // leading returns how many events at the start of events have the given index.
@@ -179,14 +193,21 @@ func (h *Hub[E, F]) Uncount(w *Watcher[E, F]) {
 // goLiveLocked makes the hub fill the queue of w, which must have caught up with h.last.
 func (h *Hub[E, F]) goLiveLocked(w *Watcher[E, F]) {
 	h.live.Add(w)
+	h.lives++
 	w.setLive()
+}
+
+// unregisterLocked stops the hub from filling the queue of w, if it does.
+func (h *Hub[E, F]) unregisterLocked(w *Watcher[E, F]) {
+	if w.live {
+		h.live.Remove(w)
+		h.lives--
+	}
 }
 
 // rewindLocked makes w catch up from pos once its reader has emptied the queue.
 func (h *Hub[E, F]) rewindLocked(w *Watcher[E, F], pos uint64) {
-	if w.live {
-		h.live.Remove(w)
-	}
+	h.unregisterLocked(w)
 	w.rewind(pos)
 }
 
@@ -213,9 +234,7 @@ func (h *Hub[E, F]) endLocked(w *Watcher[E, F], why endReason) {
 	if why == endDropped {
 		h.stats.Dropped++
 	}
-	if w.live {
-		h.live.Remove(w)
-	}
+	h.unregisterLocked(w)
 	w.setDone(why)
 }
 

@@ -1,6 +1,10 @@
 package hub
 
-import "testing"
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+)
 
 func TestTailEvictsWholeIndexes(t *testing.T) {
 	const limit = 100
@@ -23,5 +27,54 @@ func TestTailEvictsWholeIndexes(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// commitEverySecond commits events of 100 KiB, and returns them.
+func commitEverySecond(f *fixture, seconds int) (revs [][]change) {
+	for range seconds {
+		time.Sleep(time.Second)
+		revs = append(revs, f.commit(100<<10, "k"))
+	}
+	return revs
+}
+
+func TestTailDropsOldEvents(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newV3(8 << 20)
+		commitEverySecond(f, 60)
+		if want := int(tailAge/time.Second) + 2; f.tail.n != want {
+			t.Errorf("under steady writes it has %d events, want %d", f.tail.n, want)
+		}
+		time.Sleep(time.Hour)
+		commitEverySecond(f, 1)
+		if f.tail.n != 2 {
+			t.Errorf("after a pause it has %d events, want the 2 that fit into its least size", f.tail.n)
+		}
+	})
+}
+
+func TestWatcherThatIsBehindSurvivesACompaction(t *testing.T) {
+	for name, c := range map[string]struct{ queued, stalled int }{
+		"its queue is dropped late": {queued: 10},
+		"it is stalled for long":    {queued: 2, stalled: 60},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f := newV3(8 << 20)
+				commitEverySecond(f, 60)
+				w := f.mustWatch(t, everything, 0, true)
+				missed := commitEverySecond(f, c.queued)
+				w.DropBuffered()
+				missed = append(missed, commitEverySecond(f, c.stalled)...)
+				f.oldest = f.Last()
+				expect(t, w, nil, missed...)
+
+				commitEverySecond(f, 1)
+				if f.tail.bytes > 2<<20 {
+					t.Errorf("the tail keeps %d bytes after the watcher has caught up", f.tail.bytes)
+				}
+			})
+		})
 	}
 }
