@@ -28,6 +28,47 @@ func TestE2EJavaAPI(t *testing.T) {
 	}
 }
 
+func TestE2EJavaShortensDownReasons(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, procs.Config{Members: 1})
+	p := connect(t, language(t, "java"), s.last().Client)
+	for i, c := range []struct{ reason, want string }{
+		{"\nno database\r\n\tat Pool.open\u0085", "no database at Pool.open"},
+		{strings.Repeat("x", 257), strings.Repeat("x", 256)},
+		{strings.Repeat("日", 86), strings.Repeat("日", 85)},
+		{"\n", "failed"},
+	} {
+		name := fmt.Sprint("web", i)
+		instance := p.do("register", args{"name": name, "address": "a:1"}).ok()
+		p.do("mark_down", merged(instance.of(), args{"reason": c.reason})).ok()
+		s.await(t, "/v2/services/"+name+"?down=true", `"reason":"`+c.want+`"`)
+	}
+	wantNoReports(t, p)
+}
+
+// A deregistration would end a drain, and hide that the instance is down.
+func TestE2EJavaReportsRejectedDownReport(t *testing.T) {
+	t.Parallel()
+	var deleted atomic.Bool
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodDelete {
+			deleted.Store(true)
+		}
+		if strings.HasSuffix(r.URL.Path, "/down") {
+			w.WriteHeader(http.StatusBadRequest)
+		}
+		_, _ = io.WriteString(w, `{"message":"not today"}`)
+	}))
+	t.Cleanup(server.Close)
+	p := connect(t, language(t, "java"), server.URL)
+	instance := p.do("register", args{"name": "web", "address": "a:1"}).ok()
+	p.do("mark_down", merged(instance.of(), args{"reason": "no database"})).ok()
+	if deleted.Load() {
+		t.Fatal("the instance was deregistered")
+	}
+	p.reported("Witan")
+}
+
 func TestE2EJavaInterruption(t *testing.T) {
 	t.Parallel()
 	java := language(t, "java")

@@ -89,6 +89,7 @@ public final class Driver {
             case "setting" -> setting(held("of", Settings.class));
             case "register" -> nothing(this::register);
             case "deregister", "release" -> nothing(held("of", AutoCloseable.class)::close);
+            case "mark_down" -> nothing(() -> held("of", Registration.class).markDown(text("reason")));
             case "pick" -> pick();
             case "lock" -> keep(lock()).token();
             case "with_lock" -> nothing(this::withLock);

@@ -1,10 +1,6 @@
 package io.github.witan_kv.witan;
 
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Arrays;
 
 /** A claimed job. Closing it unfinished returns it to the queue. */
 public final class Job extends Lease {
@@ -61,9 +57,8 @@ public final class Job extends Lease {
 
     /** Moves the job to the failed jobs. It retries like {@link #finish()}, and has the same errors. */
     public void fail(String reason) {
-        ByteBuffer start = ByteBuffer.allocate(MAX_REASON_BYTES);
-        StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(reason), start, true); // it stops after a whole character
-        Object text = start.position() == 0 ? "failed" : Arrays.copyOf(start.array(), start.position());
+        byte[] start = Wire.firstBytes(reason, MAX_REASON_BYTES);
+        Object text = start.length == 0 ? "failed" : start;
         settle(grant.settleRequest().with("fail", text), session.scope);
     }
 

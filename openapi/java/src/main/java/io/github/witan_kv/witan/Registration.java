@@ -1,12 +1,16 @@
 package io.github.witan_kv.witan;
 
 import com.google.gson.Gson;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 
 /** An instance that stays registered until you close it. After an outage, it registers again by itself. */
 public final class Registration implements AutoCloseable {
     private static final double DOWN_REPORT_SECONDS = 3600; // a member keeps the report for a day
+    private static final int MAX_REASON_BYTES = 256;
 
     private final Session session;
     private final String address;
@@ -47,16 +51,24 @@ public final class Registration implements AutoCloseable {
      * Unlists the instance until you call {@link #markUp}, and shows it as down. Unlike {@link #close}, this keeps a
      * drain. If the request fails, that is reported, and it is repeated in the background.
      *
-     * @param reason one line without secrets, which everybody who may read the service can see
+     * @param reason a text without secrets, which everybody who may read the service can see. It is shortened to one
+     *     line of 256 bytes
      */
     public void markDown(String reason) {
-        byte[] body = Wire.bytes(new Gson().toJson(Map.of("address", address, "reason", reason)));
+        byte[] body = Wire.bytes(new Gson().toJson(Map.of("address", address, "reason", shorten(reason))));
         change(new Request("PUT", request.path() + "/down").withBody(body).asRepeatable());
     }
 
     /** Lists the instance again. If the request fails, that is reported, and it is repeated in the background. */
     public void markUp() {
         change(null);
+    }
+
+    /** A member rejects a reason that is empty, too long, or has control characters. */
+    private static String shorten(String reason) {
+        String line = Arrays.stream(reason.split("\\p{Cc}")).filter(part -> !part.isEmpty()).collect(Collectors.joining(" "));
+        byte[] start = Wire.firstBytes(line, MAX_REASON_BYTES);
+        return start.length == 0 ? "failed" : new String(start, StandardCharsets.UTF_8);
     }
 
     private void change(Request report) {
@@ -84,14 +96,7 @@ public final class Registration implements AutoCloseable {
         if (Time.now() < nextReport) {
             return;
         }
-        try {
-            session.send(downReport, within, timeout, Time.NEVER).json();
-        } catch (WitanException e) {
-            if (e.status() != 400) {
-                throw e;
-            }
-            session.release(new Request("DELETE", request.path()).asRepeatable()); // as for a member of 0.11.0
-        }
+        session.send(downReport, within, timeout, Time.NEVER).json();
         nextReport = Time.now() + DOWN_REPORT_SECONDS;
     }
 

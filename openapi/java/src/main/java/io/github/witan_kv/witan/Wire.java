@@ -1,8 +1,11 @@
 package io.github.witan_kv.witan;
 
 import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
+import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.Set;
@@ -77,6 +80,13 @@ final class Wire {
             throw new IllegalArgumentException("the text has half of a surrogate pair, which UTF-8 cannot represent");
         }
         return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** Returns as many whole characters as fit into limit bytes of UTF-8. It skips half of a surrogate pair. */
+    static byte[] firstBytes(String text, int limit) {
+        ByteBuffer start = ByteBuffer.allocate(limit);
+        StandardCharsets.UTF_8.newEncoder().onMalformedInput(CodingErrorAction.IGNORE).encode(CharBuffer.wrap(text), start, true);
+        return Arrays.copyOf(start.array(), start.position());
     }
 
     static String text(byte[] data, String owner) {
