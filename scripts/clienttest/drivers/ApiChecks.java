@@ -15,6 +15,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
@@ -38,6 +40,8 @@ final class ApiChecks {
             case "leases" -> leases(client);
             case "jobs" -> jobs(client);
             case "followers" -> followers(client);
+            case "catalog" -> catalog(client);
+            case "versions" -> versions(client);
             case "exceptions" -> exceptions();
             case "parser" -> parser(client);
             case "builder" -> builder(endpoint);
@@ -161,6 +165,36 @@ final class ApiChecks {
         equal(100.0, c.settingsFile("/file").getDouble("A\""));
     }
 
+    private static void catalog(Client c) {
+        Semaphore changes = new Semaphore(0);
+        try (ServiceCatalog catalog = c.serviceCatalog(snapshot -> changes.release())) {
+            equal(Optional.empty(), catalog.snapshot().failure());
+            c.set("/services/catalog/1", "a:1");
+            changes.acquireUninterruptibly();
+            equal("a:1", catalog.snapshot().services().get("catalog").get(0).address());
+        }
+    }
+
+    private static void versions(Client c) {
+        fails(NotFoundException.class, () -> c.settings("/versions", new SettingsOptions().required()));
+        Path cache = Path.of(System.getProperty("java.io.tmpdir"), UUID.randomUUID() + ".json");
+        cache.toFile().deleteOnExit();
+        Semaphore changes = new Semaphore(0);
+        SettingsOptions options = new SettingsOptions().required().cache(cache).saveManually();
+        c.set("/versions/a", "good");
+        try (Settings settings = c.settings("/versions", options.onChange(unused -> changes.release()))) {
+            Settings.Version good = settings.version();
+            c.set("/versions/a", "bad");
+            changes.acquireUninterruptibly();
+            equal(false, Files.exists(cache));
+            good.save();
+        }
+        c.delete("/versions", PLAIN.recursive());
+        try (Settings cached = c.settings("/versions", options)) {
+            equal("good", cached.getString("a"));
+        }
+    }
+
     /** A user's test can throw each exception, because this class is outside the library's package. */
     private static void exceptions() {
         List<Function<String, WitanException>> constructors = List.of(
@@ -189,9 +223,17 @@ final class ApiChecks {
         SettingsOptions overflowing = new SettingsOptions().parse(text -> cycle.hashCode());
         equal(null, fails(InvalidValueException.class, () -> c.settingsFile("/parsed", overflowing)).getCause());
         fails(IllegalArgumentException.class, () -> c.settings("/parsed", overflowing));
+        SettingsOptions locating = new SettingsOptions().parse(text -> {
+            throw new SyntaxException(new IllegalStateException("secret"), 2, 3);
+        });
+        equal("the settings /parsed are not valid: the parser has failed with IllegalStateException at line 2, column 3",
+                fails(InvalidValueException.class, () -> c.settingsFile("/parsed", locating)).getMessage());
     }
 
     private static void builder(String endpoint) {
+        try (Client client = Client.builder().endpoints("a:1, https://b/").build()) {
+            equal(List.of("http://a:1", "https://b"), client.endpoints());
+        }
         for (String wrong : List.of("", "ftp://127.0.0.1", endpoint + "?query")) {
             fails(IllegalArgumentException.class, () -> Client.builder().endpoints(wrong).build());
         }

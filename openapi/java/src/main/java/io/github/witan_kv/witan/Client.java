@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /**
  * A client of one cluster. It is thread-safe. A wait has no limit unless you give one, and outlasts an outage.
@@ -42,6 +43,11 @@ public final class Client implements AutoCloseable {
     @Override
     public void close() {
         session.close();
+    }
+
+    /** Returns the URLs of the endpoints, whether they come from the builder, from a variable or from the default. */
+    public List<String> endpoints() {
+        return session.endpoints.stream().map(Endpoint::toString).toList();
     }
 
     /**
@@ -174,6 +180,7 @@ public final class Client implements AutoCloseable {
      * Follows the keys below a directory, with a cache or a callback.
      *
      * @throws InvalidNameException if the server would change the key
+     * @throws NotFoundException if the directory is required and does not exist, and there is no cache
      * @throws IllegalArgumentException if the options have a parser
      * @throws UnavailableException if no endpoint can serve the request, and there is no cache
      * @throws WitanException for the {@linkplain Client errors of any request}
@@ -253,6 +260,17 @@ public final class Client implements AutoCloseable {
     public List<String> serviceNames() {
         Fields listing = session.send(new Request("GET", "/v2/services").with("quorum", true)).json();
         return listing.objects("services").stream().map(service -> service.text("name")).toList();
+    }
+
+    /**
+     * Follows all services that the user may read, until the catalog or the client is closed. It returns after the first
+     * request, even if that fails. Later, onChange receives each change on a thread of the client, including the
+     * beginning and the end of a failure.
+     *
+     * @throws UnavailableException if no thread can be started
+     */
+    public ServiceCatalog serviceCatalog(Consumer<ServiceCatalog.Snapshot> onChange) {
+        return new ServiceCatalog(session, onChange);
     }
 
     /**

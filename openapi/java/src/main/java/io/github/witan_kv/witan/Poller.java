@@ -13,7 +13,7 @@ final class Poller {
 
     final Session session;
     final Scope scope;
-    final String key;
+    String key; // the user must be able to read it, or a wiped cluster goes unnoticed
     long index; // the newest that was seen
     String cluster = ""; // empty before the first response, and after the cluster was replaced
     private int failures;

@@ -64,7 +64,7 @@ public final class Service {
         instances = listing.objects("instances").stream().map(Service::instance).toList();
     }
 
-    private static Instance instance(Fields fields) {
+    static Instance instance(Fields fields) {
         return new Instance(
                 fields.text("id"), fields.text("address"), fields.text("host"), (int) fields.number("port"),
                 (int) fields.number("weight"), fields.texts("tags"), Map.copyOf(fields.textMap("meta")));

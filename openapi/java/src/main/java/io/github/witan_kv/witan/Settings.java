@@ -29,8 +29,38 @@ public final class Settings implements AutoCloseable {
     private final SettingsOptions options;
     private final Poller poller;
     private final SettingsSource source;
-    private volatile Map<String, Object> values = Map.of(); // replaced, never modified
+    private volatile Version current = new Version(Map.of(), null);
     private byte[] fetched; // the last body, even if it is broken
+    private final Object saving = new Object();
+    private SettingsCache saved; // what the cache has, if that is known; guarded by saving
+
+    /** One version of the settings, which later changes do not affect. */
+    public final class Version {
+        private final Map<String, Object> values; // never modified
+        private final SettingsCache entry; // null if there is nothing to save
+
+        private Version(Map<String, Object> values, SettingsCache entry) {
+            this.values = values;
+            this.entry = entry;
+        }
+
+        /** Returns a copy of all values, as {@link Settings#snapshot} does. */
+        public Map<String, Object> snapshot() {
+            return SettingsValues.copy(values);
+        }
+
+        /** Writes this version to the cache, if there is one. A failure goes to {@link ClientBuilder#onError}. */
+        public void save() {
+            if (options.cache == null || entry == null) {
+                return;
+            }
+            try {
+                write(entry);
+            } catch (IOException e) {
+                session.report(e);
+            }
+        }
+    }
 
     Settings(Session session, String key, boolean isFile, SettingsOptions options) {
         this.session = session;
@@ -57,7 +87,12 @@ public final class Settings implements AutoCloseable {
      * Boolean, List, Map and null. A parser's other values, such as dates, keep their types.
      */
     public Map<String, Object> snapshot() {
-        return SettingsValues.copy(values);
+        return current.snapshot();
+    }
+
+    /** Returns the last good version. */
+    public Version version() {
+        return current;
     }
 
     /**
@@ -176,10 +211,10 @@ public final class Settings implements AutoCloseable {
     }
 
     private <T> Optional<T> find(String name, Class<T> type, String expected, Function<String, T> parse) {
-        Map<String, Object> current = values;
-        Object value = lookUp(current, name);
+        Map<String, Object> values = current.values;
+        Object value = lookUp(values, name);
         if (name.startsWith("/")) { // a file may have such a name, but a fallback must not hide the usual mistake
-            boolean existsWithoutSlash = value == null && lookUp(current, name.replaceFirst("^/+", "")) != null;
+            boolean existsWithoutSlash = value == null && lookUp(values, name.replaceFirst("^/+", "")) != null;
             if (existsWithoutSlash || !isFile) {
                 throw new InvalidNameException("the name '" + name + "' must be relative to " + key + ", without a leading slash");
             }
@@ -222,16 +257,24 @@ public final class Settings implements AutoCloseable {
         try {
             accept(source.fetch());
         } catch (UnavailableException | NotFoundException | InvalidValueException e) {
-            boolean mayComeLater = e instanceof NotFoundException && (!isFile || options.isOptional);
+            boolean mayComeLater = e instanceof NotFoundException && mayBeMissing();
             boolean hasCache = loadCache(e instanceof UnavailableException);
             if (!hasCache && !mayComeLater) {
                 throw e;
             }
-            if (!hasCache && options.isOptional) {
-                saveCache(new byte[0]);
+            if (!hasCache && isOptional()) {
+                publish(Map.of(), new byte[0]);
             }
             session.report(e);
         }
+    }
+
+    private boolean isOptional() {
+        return options.presence == SettingsOptions.Presence.OPTIONAL;
+    }
+
+    private boolean mayBeMissing() {
+        return isFile ? isOptional() : options.presence != SettingsOptions.Presence.REQUIRED;
     }
 
     private boolean loadCache(boolean keepPosition) {
@@ -240,8 +283,9 @@ public final class Settings implements AutoCloseable {
         }
         try {
             SettingsCache cache = SettingsCache.load(options.cache, source.path());
-            boolean wasMissing = options.isOptional && cache.body().length == 0;
-            values = wasMissing ? Map.of() : parse(cache.body());
+            boolean wasMissing = isOptional() && cache.body().length == 0;
+            current = new Version(wasMissing ? Map.of() : parse(cache.body()), cache);
+            saved = cache;
             if (keepPosition) { // so that an older state is noticed
                 poller.cluster = cache.cluster();
                 poller.index = cache.index();
@@ -259,10 +303,10 @@ public final class Settings implements AutoCloseable {
         if (Arrays.equals(body, fetched)) {
             return;
         }
-        Map<String, Object> previous = values;
+        Map<String, Object> previous = current.values;
         try {
             accept(body);
-            if (!values.equals(previous)) {
+            if (!current.values.equals(previous)) {
                 options.onChange.accept(this);
             }
         } catch (Throwable e) { // not a reason to pause before the next poll
@@ -283,16 +327,21 @@ public final class Settings implements AutoCloseable {
         if (body == null) {
             throw new NotFoundException("the settings " + key + " do not exist");
         }
-        values = parse(body);
-        saveCache(body);
+        publish(parse(body), body);
     }
 
-    private void saveCache(byte[] body) {
-        if (options.cache != null) {
-            try {
-                new SettingsCache(source.path(), poller.cluster, poller.index, body).save(options.cache);
-            } catch (IOException e) {
-                session.report(e);
+    private void publish(Map<String, Object> values, byte[] body) {
+        current = new Version(values, new SettingsCache(source.path(), poller.cluster, poller.index, body));
+        if (!options.savesManually) {
+            current.save();
+        }
+    }
+
+    private void write(SettingsCache entry) throws IOException {
+        synchronized (saving) {
+            if (entry != saved) {
+                entry.save(options.cache);
+                saved = entry;
             }
         }
     }

@@ -105,6 +105,8 @@ sealed interface SettingsSource {
             Object result;
             try {
                 result = parser.parse(text);
+            } catch (SyntaxException e) {
+                throw new IllegalArgumentException("the parser has failed with " + e.getMessage());
             } catch (Throwable e) { // its text may quote a password, so it is not even kept as the cause
                 throw new IllegalArgumentException("the parser has failed with " + e.getClass().getSimpleName());
             }
