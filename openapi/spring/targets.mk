@@ -37,18 +37,19 @@ spring-example: install-spring
 # The versions of Spring Boot that the tests run, each with its release train of Spring Cloud.
 SPRING_VERSIONS := 4.2.0_2026.0.0 4.1.3_2025.1.5
 
-# bin/spring/boot-BOOT_CLOUD is the example for those versions, and two applications of the tests.
+# bin/spring/boot-BOOT_CLOUD is the example for those versions, and three applications of the tests.
 .PHONY: $(SPRING_VERSIONS:%=bin/spring/boot-%)
 $(SPRING_VERSIONS:%=bin/spring/boot-%): bin/spring/boot-%: install-spring
 	rm -rf $@
 	mkdir -p $@
 	tar -c -C openapi/spring/example --exclude target . | tar -x -C $@
-	cp -R scripts/springtest/testdata/probe scripts/springtest/testdata/plain $@
+	cp -R $(addprefix scripts/springtest/testdata/,probe plain gateway) $@
 	cp -R $@/shop/src $@/probe
 	sed -i -e '/spring-boot-starter-parent/{n;s/>.*</>$(firstword $(subst _, ,$*))</}' \
 	  -e '/spring-cloud-dependencies/{n;s/>.*</>$(lastword $(subst _, ,$*))</}' \
-	  -e 's|<module>shop</module>|<module>probe</module><module>plain</module>|' $@/pom.xml $@/plain/pom.xml
-	$(SPRING_MAVEN) --quiet --file $@/pom.xml package
+	  -e 's|<module>shop</module>|<module>probe</module><module>plain</module><module>gateway</module>|' \
+	  $@/pom.xml $@/plain/pom.xml $@/gateway/pom.xml
+	$(SPRING_MAVEN) -Dwitan.version=$(JAVA_VERSION) --quiet --file $@/pom.xml package
 
 .PHONY: spring
 spring: spring-example $(SPRING_VERSIONS:%=bin/spring/boot-%) ## test the Spring Boot starter and its example; it needs root and Maven

@@ -100,6 +100,10 @@ func (c *cluster) restartAll(t *testing.T) {
 
 func (c *cluster) endpoints() string { return strings.Join(c.hosts, ":2379,") + ":2379" }
 
+func (c *cluster) urls() string {
+	return "https://" + strings.ReplaceAll(c.endpoints(), ",", ",https://")
+}
+
 // shell returns a command that runs a script with the variables of root.env.
 func (c *cluster) shell(t *testing.T, script string) *exec.Cmd {
 	cmd := exec.Command("bash", "-ec", `set -a; . "$0"/root.env; set +a`+"\n"+script, c.dir)

@@ -4,8 +4,10 @@ package springtest
 
 import (
 	"context"
+	"encoding/base64"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -52,11 +54,13 @@ func TestDiscovery(t *testing.T) {
 	eachVersion(t, func(t *testing.T, s site) {
 		s.set(t, shopFile, "shop.color: blue\n")
 		s.run(t, "", "witanctl role grant shop --path '/services/orders/*' --write")
-		shop := s.start(t, "probe") // it has WebClient, so LoadBalancer uses the reactive client
+		const fixed = "--spring.cloud.discovery.client.simple.instances."
+		shop := s.start(t, "probe", fixed+"legacy[0].uri=http://legacy:1") // it has WebClient, so LoadBalancer uses the reactive client
+		shop.want(t, "/instances?name=legacy", "[http://legacy:1]")        // witan would refuse this name
 		orders := []*app{s.startOrders(t), s.startOrders(t), s.startOrders(t)}
 		a, b, c := orders[0].address, orders[1].address, orders[2].address
 		awaitShares(t, shop, map[string]int{a: 2, b: 2, c: 2})
-		shop.want(t, "/services", "[orders]") // the shop has not asked to be registered
+		shop.want(t, "/services", "[legacy, orders]") // the shop has not asked to be registered
 
 		s.weigh(t, orders[0], 3)
 		s.weigh(t, orders[2], 0)
@@ -65,7 +69,8 @@ func TestDiscovery(t *testing.T) {
 		t.Run("the user's properties win", func(t *testing.T) {
 			s.set(t, directory+"spring.cloud.loadbalancer.configurations", "default")
 			blocking := s.start(t, "probe", "--spring.config.import=witan:"+directory,
-				"DEFAULT_PROPERTY=spring.cloud.loadbalancer.cache.enabled=true", "--spring.cloud.discovery.reactive.enabled=false")
+				"DEFAULT_PROPERTY=spring.cloud.loadbalancer.cache.enabled=true", "--spring.cloud.discovery.reactive.enabled=false",
+				fixed+"orders[0].uri=http://legacy:1", "--witan.discovery.order=-1")
 			awaitShares(t, blocking, map[string]int{a: 4, b: 4})
 			blocking.want(t, "/property?name=spring.cloud.loadbalancer.cache.enabled", "true")
 		})
@@ -78,6 +83,8 @@ func TestDiscovery(t *testing.T) {
 		s.killAll()
 		shop.awaitLog(t, "no endpoint can serve the request")
 		shop.get(t, "/order")
+		shop.want(t, "/services", "[legacy, orders]")
+		shop.want(t, "/instances?name=legacy", "[http://legacy:1]")
 	})
 }
 
@@ -159,10 +166,19 @@ func TestFailedDeregistrationIsReported(t *testing.T) {
 func TestSpringsSwitches(t *testing.T) {
 	eachVersion(t, func(t *testing.T, s site) {
 		s.set(t, shopFile, "shop.color: blue\n")
-		shop := s.start(t, "probe", "--witan.discovery.register=true",
+		shop := s.start(t, "probe", "--witan.discovery.register=true", "--witan.cache-directory=cache",
 			"--spring.cloud.discovery.enabled=false", "--spring.cloud.refresh.enabled=false")
 		shop.want(t, "/property?name=shop.color", "blue")
 		shop.want(t, "/beans", "[witanClient, witanLoggingLevels, witanPasswordSanitizer, witanRefresher]")
+
+		// Without refreshes, the cache still follows the key.
+		const changed = "shop.color: red\n"
+		s.set(t, shopFile, changed)
+		poll.Until(t, "the cache has the change", func() bool {
+			files, err := filepath.Glob(s.dir + "/cache/*.json")
+			must(t, err)
+			return len(files) == 1 && strings.Contains(read(t, files[0]), base64.StdEncoding.EncodeToString([]byte(changed)))
+		})
 	})
 }
 

@@ -3,5 +3,5 @@
 // a network. Only the tests that compare files run without the tag e2e.
 //
 // The applications are the example's two services and those in testdata: probe is the example's shop with routes that
-// show its state, and plain does not use the starter.
+// show its state, gateway is Spring Cloud Gateway, and plain does not use the starter.
 package springtest

@@ -3,6 +3,7 @@
 package springtest
 
 import (
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -29,7 +30,8 @@ func TestSettings(t *testing.T) {
 		s.run(t, "", "witanctl role grant shop --path '/locks/*' --readwrite")
 		imports := []string{"witan:" + propertiesFile, "witan:" + directory, "optional:witan:" + optionalFile}
 		shop := s.start(t, "probe", "--spring.config.import="+strings.Join(imports, ","),
-			"--spring.profiles.active=eu", "OWNER=variable")
+			"--spring.profiles.active=eu", "OWNER=variable",
+			"--mail.out-box.id=${random.uuid}", "--mail.out-box.relays[0]=${relay:first}")
 		test := settingsTest{s, shop}
 		shop.want(t, "/lock", "locked")
 
@@ -38,6 +40,7 @@ func TestSettings(t *testing.T) {
 			run  func(*testing.T)
 		}{
 			{"beans", test.beans},
+			{"values from code", test.valuesFromCode},
 			{"encodings", test.encodings},
 			{"documents", test.documents},
 			{"levels", test.levels},
@@ -80,6 +83,27 @@ func (s settingsTest) beans(t *testing.T) {
 	s.undo(t)
 	s.shop.await(t, "/color", "red")
 	s.shop.want(t, "/bean", "9 [a, b] {x=1, z=2}")
+}
+
+// The command line gives the bean a random value, and a relay with a placeholder.
+func (s settingsTest) valuesFromCode(t *testing.T) {
+	s.deploy(t, "red", "mail.out-boxes: 2\nmail.out-box.id: overridden\nloop: ${loop}\n")
+	s.shop.want(t, "/mail", "code [first]")
+
+	s.deploy(t, "green", "relay: ${next}\nnext: second\nmail.outBox.sender: file\n")
+	s.shop.want(t, "/mail", "file [second]")
+	s.deploy(t, "pink", "relay: ${next}\nnext: third\nmail.outBox.sender: file\n")
+	s.shop.want(t, "/mail", "file [third]")
+
+	// Neither a shorter list on top nor another spelling changes the value of a name.
+	for _, c := range []struct{ rest, want string }{
+		{"shop.hosts: [a, b]\nshop.limits.x: 1\n", "1 [a, b] {x=1}"},
+		{"shop.hosts: [a, b]\nshop.limits.x: 1\n---\nshop.hosts: [a]\n", "1 [a] {x=1}"},
+		{"shop.hosts: [a, b]\nshop.limits.X: 1\n---\nshop.hosts: [a]\n", "1 [a] {X=1}"},
+	} {
+		s.set(t, shopFile, "shop.color: pink\n"+c.rest)
+		s.shop.await(t, "/bean", c.want)
+	}
 }
 
 func (s settingsTest) encodings(t *testing.T) {
@@ -225,4 +249,30 @@ func (s settingsTest) killedMember(t *testing.T) {
 	s.members[0].Kill() // the first endpoint, which the application uses
 	s.deploy(t, "red", "")
 	s.shop.want(t, "/lock", "locked")
+}
+
+// The property has the same effect as spring-cloud-starter-bootstrap.
+func TestBootstrapContext(t *testing.T) {
+	eachVersion(t, func(t *testing.T, s site) {
+		const (
+			bootstrap = "--spring.cloud.bootstrap.enabled=true"
+			nested    = "/production/shop/nested.yaml"
+		)
+		file := "stage: production\nwitan.endpoints: " + s.endpoints() + "\nspring.config.import: witan:/${stage}/shop/single/\n"
+		must(t, os.WriteFile(s.dir+"/bootstrap.yaml", []byte(file), 0o600))
+		s.set(t, shopFile, "shop.color: blue\n")
+		s.set(t, directory+"db/host", "db1")
+		s.set(t, nested, "inner: 1\n")
+		shop := s.start(t, "probe", bootstrap, "unset WITAN_ENDPOINTS")
+		test := settingsTest{s, shop}
+		test.deploy(t, "red", "shop.pool: 9\n")
+		shop.want(t, "/bean", "9 [] {}")
+		shop.want(t, "/mail", "code []")
+		s.set(t, directory+"db/host", "db2")
+		shop.await(t, "/property?name=db.host", "db2")
+		shop.await(t, "/followers", "2")
+		test.deploy(t, "green", "spring.config.import: witan:"+nested+"\n")
+		shop.want(t, "/property?name=inner", "1")
+		shop.want(t, "/property?name=shop.pool", "unset")
+	})
 }

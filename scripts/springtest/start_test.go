@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 func TestFailedStarts(t *testing.T) {
@@ -20,7 +22,7 @@ func TestFailedStarts(t *testing.T) {
 			name, setting string
 			want          []string
 		}{
-			{"missing key", imports + "witan:/production/shop/no.yaml", []string{s.endpoints(), "import optional:witan:/production/shop/no.yaml"}},
+			{"missing key", imports + "witan:/production/shop/no.yaml", []string{s.urls(), "import optional:witan:/production/shop/no.yaml"}},
 			{"missing directory", imports + "witan:/production/shop/no/", []string{"import optional:witan:/production/shop/no/"}},
 			{"optional but broken", imports + "optional:witan:/production/shop/broken.yaml", []string{"at line 2, column 1", "witanctl undo"}},
 			{"optional but forbidden", imports + "optional:witan:/production/bank/a.yaml", []string{"that the user may read the key"}},
@@ -48,7 +50,7 @@ func TestOutageAtStart(t *testing.T) {
 		s.set(t, directory+"db/host", "db1")
 		first := s.start(t, "probe", cache, imports)
 		s.set(t, shopFile, "shop.color: red\n")
-		first.await(t, "/color", "red")
+		first.awaitLog(t, "Changed: [shop.color]")
 		s.set(t, shopFile, "shop.color: [\n")
 		first.awaitLog(t, "are not valid")
 		first.Kill()
@@ -59,7 +61,7 @@ func TestOutageAtStart(t *testing.T) {
 		s.launch(t, "probe", wrong).wantFailure(t, shopFile, "Check witan.username and witan.password")
 
 		s.killAll()
-		s.launch(t, "probe").wantFailure(t, "witan:"+shopFile+" from "+s.endpoints(), "set witan.cache-directory")
+		s.launch(t, "probe").wantFailure(t, "witan:"+shopFile+" from "+s.urls(), "set witan.cache-directory")
 		s.launch(t, "probe", cache, "--spring.config.import=optional:witan:/production/shop/new.yaml").
 			wantFailure(t, "new.yaml", "has no usable copy yet")
 
@@ -74,6 +76,40 @@ func TestOutageAtStart(t *testing.T) {
 		s.set(t, optionalFile, "late: true\n")
 		shop.await(t, "/color", "green")
 		shop.await(t, "/property?name=late", "true")
+	})
+}
+
+func TestCacheKeepsWhatSpringAccepts(t *testing.T) {
+	eachVersion(t, func(t *testing.T, s site) {
+		const cache = "--witan.cache-directory=cache"
+		s.set(t, shopFile, "shop.color: blue\n")
+		shop := s.start(t, "probe", cache)
+		s.set(t, shopFile, "shop.color: red\n")
+		shop.awaitLog(t, "Changed: [shop.color]")
+		for _, c := range []struct{ setting, logged string }{
+			{"spring.profiles: eu", "InvalidConfigDataPropertyException"},
+			{"shop.pool: many", `"many"`},
+			{"shop.shelves: many", "binding shop.Probe$Fixed fails"},
+			{"retries: many", "${retries} in the bean"},
+			{"mail.port: many", "${mail.port} in the bean mail fails"},
+			{"logging.level.shop: loud", "logging.level fails"},
+		} {
+			s.set(t, shopFile, "shop.color: green\n"+c.setting+"\n")
+			shop.awaitLog(t, c.logged)
+		}
+
+		// A later change elsewhere does not make the file good.
+		const failure = "Spring cannot apply the settings"
+		for _, rest := range []string{"", "note: unrelated\n"} {
+			before := strings.Count(shop.Log(), failure)
+			s.set(t, shopFile, "shop.color: green\nshop.pool: many\n"+rest)
+			poll.Until(t, "the refresh fails", func() bool { return strings.Count(shop.Log(), failure) > before })
+		}
+		shop.Kill()
+		s.launch(t, "probe", cache).wantFailure(t, "shop.pool")
+
+		s.killAll()
+		s.start(t, "probe", cache).want(t, "/color", "red")
 	})
 }
 

@@ -18,6 +18,8 @@ import org.springframework.cloud.client.discovery.DiscoveryClient;
 import org.springframework.cloud.context.config.annotation.RefreshScope;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RequestParam;
@@ -59,7 +61,41 @@ class Probe {
     }
 
     @ConfigurationProperties("shop")
-    record Fixed(String color) {}
+    record Fixed(String color, Integer shelves) {}
+
+    /** Like a DataSourceProperties, it has a prefix that its factory method overrides. */
+    @ConfigurationProperties("unused")
+    public static class Mail {
+        private String sender;
+        private List<String> relays = new ArrayList<>();
+
+        public void setSender(String sender) {
+            this.sender = sender;
+        }
+
+        public String getSender() {
+            return sender;
+        }
+
+        public void setRelays(List<String> relays) {
+            this.relays = relays;
+        }
+
+        public List<String> getRelays() {
+            return relays;
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    static class MailConfiguration {
+        @Bean
+        @ConfigurationProperties("mail.out-box")
+        Mail mail(@Value("${mail.port:25}") int port) {
+            Mail mail = new Mail();
+            mail.setSender("code");
+            return mail;
+        }
+    }
 
     @RestController
     @RefreshScope
@@ -115,6 +151,12 @@ class Probe {
     @GetMapping("/bean")
     String bean() {
         return mutable.getPool() + " " + mutable.getHosts() + " " + mutable.getLimits();
+    }
+
+    @GetMapping("/mail")
+    String mail() {
+        Mail mail = context.getBean(Mail.class);
+        return mail.getSender() + " " + mail.getRelays();
     }
 
     @GetMapping("/record")

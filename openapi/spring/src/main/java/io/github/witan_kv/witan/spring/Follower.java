@@ -7,6 +7,7 @@ import io.github.witan_kv.witan.InvalidValueException;
 import io.github.witan_kv.witan.NotFoundException;
 import io.github.witan_kv.witan.Settings;
 import io.github.witan_kv.witan.SettingsOptions;
+import io.github.witan_kv.witan.SyntaxException;
 import io.github.witan_kv.witan.UnavailableException;
 import io.github.witan_kv.witan.WitanException;
 import java.io.IOException;
@@ -43,10 +44,9 @@ final class Follower implements AutoCloseable {
     private final Log log;
     private final Client client;
     private final Settings settings;
-    private volatile boolean wasReportedMissing;
 
-    /** Where the last file was broken. The library drops a parser's message, and this adds to its own. */
-    private volatile String brokenAt = "";
+    /** The version that Spring has read last. A newer one may have arrived since. */
+    private volatile Settings.Version loaded;
 
     Follower(ImportResource resource, Log log, Runnable onChange) {
         this.resource = resource;
@@ -58,12 +58,15 @@ final class Follower implements AutoCloseable {
             client.close();
             throw failure(e);
         }
+        loaded = settings.version();
     }
 
     /** Returns the property sources of the last good version, from the lowest precedence up. */
     List<PropertySource<?>> load() {
+        Settings.Version version = settings.version();
+        loaded = version;
         List<PropertySource<?>> sources = new ArrayList<>();
-        for (Map<String, ?> document : documents()) {
+        for (Map<String, ?> document : documents(version.snapshot())) {
             String name = resource + DOCUMENT + sources.size() + ")";
             sources.add(new OriginTrackedMapPropertySource(name, document, true));
         }
@@ -71,6 +74,16 @@ final class Follower implements AutoCloseable {
         // documents, and shows ImportPostProcessor that a refresh has read the import.
         sources.add(new MapPropertySource(resource.location(), Map.of()));
         return sources;
+    }
+
+    /** Writes the version that Spring has read last to the cache, if there is one. */
+    void saveLoaded() {
+        loaded.save();
+    }
+
+    /** Writes the newest version to the cache, if there is one. */
+    void saveNewest() {
+        settings.version().save();
     }
 
     /** Reports whether a property source is one of this import's documents. */
@@ -83,8 +96,7 @@ final class Follower implements AutoCloseable {
         client.close();
     }
 
-    private List<Map<String, ?>> documents() {
-        Map<String, Object> values = settings.snapshot();
+    private List<Map<String, ?>> documents(Map<String, Object> values) {
         if (resource.isDirectory()) {
             Consumer<String> onBinary = name ->
                     log.warn("Ignoring " + resource.key + name + ", because it is not UTF-8 text");
@@ -94,36 +106,30 @@ final class Follower implements AutoCloseable {
     }
 
     private Settings follow(SettingsOptions defaults) throws IOException {
-        SettingsOptions options = resource.mayBeMissing ? defaults.optional() : defaults;
+        SettingsOptions options = resource.mayBeMissing ? defaults.optional() : defaults.required();
         if (hasCacheDirectory()) {
-            options = options.cache(prepareCacheFile());
+            options = options.cache(prepareCacheFile()).saveManually();
         }
-        if (!resource.isDirectory()) {
-            return client.settingsFile(resource.key, options.parse(this::check));
+        if (resource.isDirectory()) {
+            return client.settings(resource.key, options);
         }
-        // The library accepts a missing directory, and only reports it.
-        Settings directory = client.settings(resource.key, options);
-        boolean isMissing = wasReportedMissing && directory.snapshot().isEmpty();
-        if (isMissing && !resource.mayBeMissing) {
-            throw new NotFoundException("the directory does not exist");
-        }
-        return directory;
+        return client.settingsFile(resource.key, options.parse(this::check));
     }
 
-    private Map<String, String> check(String text) {
+    private Map<String, String> check(String text) throws SyntaxException {
         try {
             Documents.ofFile(resource.key, text);
         } catch (MarkedYAMLException e) {
-            Mark mark = e.getProblemMark(); // only the position, because the text may have a password
-            if (mark != null) {
-                brokenAt = " at line " + (mark.getLine() + 1) + ", column " + (mark.getColumn() + 1);
+            Mark mark = e.getProblemMark();
+            if (mark == null) {
+                throw e;
             }
-            throw e;
+            throw new SyntaxException(e, mark.getLine() + 1, mark.getColumn() + 1);
         }
         return Map.of(TEXT, text);
     }
 
-    private boolean hasCacheDirectory() {
+    boolean hasCacheDirectory() {
         return StringUtils.hasLength(resource.properties.cacheDirectory());
     }
 
@@ -135,9 +141,6 @@ final class Follower implements AutoCloseable {
     }
 
     private void report(Exception error) {
-        if (error instanceof NotFoundException) {
-            wasReportedMissing = true;
-        }
         // Nothing is lost if an optional key is missing at the start, before settings is assigned.
         boolean isExpected = error instanceof NotFoundException && resource.mayBeMissing && settings == null;
         if (error instanceof IOException) {
@@ -149,14 +152,12 @@ final class Follower implements AutoCloseable {
         }
     }
 
-    private String describe(Exception error) {
-        String position = brokenAt;
-        brokenAt = "";
-        return error instanceof WitanException ? error.getMessage() + position : error.toString();
+    private static String describe(Exception error) {
+        return error instanceof WitanException ? error.getMessage() : error.toString();
     }
 
     private ImportException failure(Exception cause) {
-        String subject = resource + " from " + resource.properties.describeEndpoints();
+        String subject = resource + " from " + String.join(",", client.endpoints());
         String message = "Cannot import " + subject + ": " + describe(cause) + ". " + cure(cause);
         return new ImportException(message, cause);
     }

@@ -8,6 +8,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.apache.commons.logging.Log;
+import org.springframework.boot.bootstrap.BootstrapContext;
+import org.springframework.boot.bootstrap.DefaultBootstrapContext;
+import org.springframework.context.ApplicationContext;
 import org.springframework.core.env.ConfigurableEnvironment;
 
 /**
@@ -21,6 +24,13 @@ final class Imports implements AutoCloseable {
 
     Follower open(ImportResource resource, Log log) {
         return opened.computeIfAbsent(resource, unused -> new Follower(resource, log, changes::release));
+    }
+
+    /** Returns the imports of a context's own application, which may be none. */
+    static Imports of(ApplicationContext context) {
+        BootstrapContext bootstrap =
+                context.getBeanProvider(BootstrapContext.class).getIfAvailable(DefaultBootstrapContext::new);
+        return bootstrap.getOrElseSupply(Imports.class, Imports::new);
     }
 
     Collection<Follower> all() {
@@ -62,6 +72,21 @@ final class Imports implements AutoCloseable {
                         + " before it read the final value of " + String.join(" and ", names)
                         + ", for example from a profile or @DynamicPropertySource. "
                         + Follower.WHERE_TO_SET);
+            }
+        }
+    }
+
+    /**
+     * Closes the imports of Spring Cloud's bootstrap context. The application inherits that context's
+     * spring.config.import and opens the same locations again, unless another value hides the property.
+     */
+    void replace(Imports ofBootstrap) {
+        ofBootstrap.close();
+        for (ImportResource resource : ofBootstrap.opened.keySet()) {
+            if (!opened.containsKey(resource)) {
+                close();
+                throw new IllegalStateException("Only Spring Cloud's bootstrap context imports " + resource
+                        + ", so its changes would never arrive. Move the import to application.yaml");
             }
         }
     }

@@ -65,10 +65,15 @@ final class LoggingLevels {
         system.setLogLevel(logger.equals(LoggingSystem.ROOT_LOGGER_NAME) ? null : logger, level);
     }
 
+    /** Returns logging.level. For a misspelled level it throws BindException, as a start would. */
+    static Map<String, LogLevel> bind(Environment environment) {
+        return Binder.get(environment).bind("logging.level", LEVELS).orElse(Map.of());
+    }
+
     /** Returns the level of each logger, with the groups replaced by their members. */
     private Map<String, LogLevel> read() {
         Map<String, LogLevel> levels = new LinkedHashMap<>();
-        Binder.get(environment).bind("logging.level", LEVELS).orElse(Map.of()).forEach((name, level) -> {
+        bind(environment).forEach((name, level) -> {
             LoggerGroup group = groups.get(name);
             if (group != null && group.hasMembers()) {
                 group.getMembers().forEach(member -> levels.put(member, level));

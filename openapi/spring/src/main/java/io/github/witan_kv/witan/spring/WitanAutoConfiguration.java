@@ -11,16 +11,21 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.bootstrap.BootstrapContext;
-import org.springframework.boot.bootstrap.DefaultBootstrapContext;
+import org.springframework.boot.autoconfigure.condition.SearchStrategy;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.logging.LoggerGroups;
 import org.springframework.boot.logging.LoggingSystem;
+import org.springframework.cloud.autoconfigure.ConfigurationPropertiesRebinderAutoConfiguration;
+import org.springframework.cloud.autoconfigure.RefreshAutoConfiguration.RefreshProperties;
 import org.springframework.cloud.client.ConditionalOnBlockingDiscoveryEnabled;
 import org.springframework.cloud.client.ConditionalOnDiscoveryEnabled;
 import org.springframework.cloud.client.ConditionalOnReactiveDiscoveryEnabled;
+import org.springframework.cloud.client.discovery.ReactiveDiscoveryClient;
+import org.springframework.cloud.context.properties.ConfigurationPropertiesBeans;
+import org.springframework.cloud.context.properties.ConfigurationPropertiesRebinder;
 import org.springframework.cloud.loadbalancer.config.LoadBalancerCacheAutoConfiguration;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
@@ -28,7 +33,7 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 
 /** The beans of witan's starter. The class is public only so that an application can exclude it. */
-@AutoConfiguration(before = LoadBalancerCacheAutoConfiguration.class)
+@AutoConfiguration(before = {LoadBalancerCacheAutoConfiguration.class, ConfigurationPropertiesRebinderAutoConfiguration.class})
 @EnableConfigurationProperties(WitanProperties.class)
 public final class WitanAutoConfiguration {
     WitanAutoConfiguration() {}
@@ -51,12 +56,27 @@ public final class WitanAutoConfiguration {
 
     @Bean
     @Lazy(false)
-    Refresher witanRefresher(
-            ApplicationContext context, ObjectProvider<BootstrapContext> bootstrap, WitanProperties properties) {
-        Imports imports = bootstrap.getIfAvailable(DefaultBootstrapContext::new)
-                .getOrElseSupply(Imports.class, Imports::new);
+    Refresher witanRefresher(ConfigurableApplicationContext context, WitanProperties properties) {
+        Imports imports = Imports.of(context);
         imports.checkSameConnection(properties); // again, because initializers can add properties
+        ApplicationContext bootstrap = BootstrapRefresher.bootstrapContext(context);
+        if (bootstrap != null) {
+            imports.replace(Imports.of(bootstrap));
+        }
         return new Refresher(context, imports);
+    }
+
+    /** It replaces Spring's bean of the same name. If Spring's rebinding is excluded, it has no beans. */
+    @Bean
+    @ConditionalOnMissingBean(value = ConfigurationPropertiesRebinder.class, search = SearchStrategy.CURRENT)
+    SelectiveRebinder configurationPropertiesRebinder(
+            ConfigurableApplicationContext context,
+            ObjectProvider<ConfigurationPropertiesBeans> beans,
+            ObjectProvider<RefreshProperties> properties) {
+        return new SelectiveRebinder(
+                context,
+                beans.getIfAvailable(ConfigurationPropertiesBeans::new),
+                properties.getIfAvailable(RefreshProperties::new));
     }
 
     /** It must read the first levels before any refresh, also with lazy initialization. */
@@ -81,6 +101,11 @@ public final class WitanAutoConfiguration {
     @Import(LoadBalancerDefaults.class)
     static class DiscoveryConfiguration {
         @Bean
+        Services witanServices(Client client, ApplicationContext context) {
+            return new Services(client, context);
+        }
+
+        @Bean
         @Lazy(false)
         @ConditionalOnBooleanProperty("witan.discovery.register")
         @ConditionalOnBooleanProperty(
@@ -95,8 +120,8 @@ public final class WitanAutoConfiguration {
     @ConditionalOnBlockingDiscoveryEnabled
     static class BlockingDiscoveryConfiguration {
         @Bean
-        WitanDiscoveryClient witanDiscoveryClient(Client client) {
-            return new WitanDiscoveryClient(client);
+        WitanDiscoveryClient witanDiscoveryClient(Services services, WitanProperties properties) {
+            return new WitanDiscoveryClient(services, properties.discovery().order());
         }
     }
 
@@ -105,8 +130,10 @@ public final class WitanAutoConfiguration {
     @ConditionalOnReactiveDiscoveryEnabled
     static class ReactiveDiscoveryConfiguration {
         @Bean
-        WitanReactiveDiscoveryClient witanReactiveDiscoveryClient(Client client) {
-            return new WitanReactiveDiscoveryClient(client);
+        WitanReactiveDiscoveryClient witanReactiveDiscoveryClient(
+                Services services, WitanProperties properties, ObjectProvider<ReactiveDiscoveryClient> clients) {
+            WitanDiscoveryClient blocking = new WitanDiscoveryClient(services, properties.discovery().order());
+            return new WitanReactiveDiscoveryClient(blocking, clients);
         }
     }
 }

@@ -1,6 +1,5 @@
 package io.github.witan_kv.witan.spring;
 
-import io.github.witan_kv.witan.Client;
 import io.github.witan_kv.witan.Instance;
 import java.util.HashMap;
 import java.util.List;
@@ -11,10 +10,17 @@ import org.springframework.cloud.client.discovery.DiscoveryClient;
 
 /** Finds the instances that accept traffic. Only the first call for a service sends a request. */
 final class WitanDiscoveryClient implements DiscoveryClient {
-    private final Client client;
+    private final Services services;
+    private final int order;
 
-    WitanDiscoveryClient(Client client) {
-        this.client = client;
+    WitanDiscoveryClient(Services services, int order) {
+        this.services = services;
+        this.order = order;
+    }
+
+    @Override
+    public int getOrder() {
+        return order;
     }
 
     @Override
@@ -24,15 +30,17 @@ final class WitanDiscoveryClient implements DiscoveryClient {
 
     @Override
     public List<ServiceInstance> getInstances(String service) {
-        return client.service(service).instances().stream()
-                .filter(instance -> instance.weight() > 0) // LoadBalancer would treat 0 as 1
-                .map(instance -> convert(service, instance))
-                .toList();
+        return services.serving(service).stream().map(instance -> convert(service, instance)).toList();
     }
 
     @Override
     public List<String> getServices() {
-        return client.serviceNames();
+        return services.names();
+    }
+
+    @Override
+    public void probe() {
+        services.probe();
     }
 
     private static ServiceInstance convert(String service, Instance instance) {

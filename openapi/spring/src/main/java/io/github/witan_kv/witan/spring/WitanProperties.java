@@ -33,18 +33,20 @@ record WitanProperties(
         @DefaultValue Discovery discovery) {
 
     /**
-     * The registration of this instance.
+     * The registration of this instance, and the lookup of others.
      *
      * @param register Whether to register this instance under spring.application.name.
      * @param host Host to register. The default is server.address, or else the machine's IP address.
      * @param port Port to register. The default is the port of the web server.
      * @param shutdownDelay How long to keep serving after deregistering, before the graceful shutdown.
+     * @param order Order of witan among Spring's discovery clients. The lowest is asked first.
      */
     record Discovery(
             @DefaultValue("false") boolean register,
             String host,
             Integer port,
-            @DefaultValue("2s") Duration shutdownDelay) {}
+            @DefaultValue("2s") Duration shutdownDelay,
+            @DefaultValue("2147483647") int order) {}
 
     static WitanProperties bind(Binder binder) {
         return binder.bindOrCreate("witan", WitanProperties.class);
@@ -66,15 +68,6 @@ record WitanProperties(
             builder.caFile(Path.of(caFile));
         }
         return builder;
-    }
-
-    /** Returns the endpoints that the client uses, for a message. */
-    String describeEndpoints() {
-        if (!endpoints.isEmpty()) {
-            return String.join(",", endpoints);
-        }
-        String variable = System.getenv("WITANCTL_ENDPOINTS");
-        return StringUtils.hasLength(variable) ? variable : "127.0.0.1:2379";
     }
 
     /** Returns the names of the properties that an import uses, and in which other differs. */
