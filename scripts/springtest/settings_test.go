@@ -258,12 +258,12 @@ func TestBootstrapContext(t *testing.T) {
 			bootstrap = "--spring.cloud.bootstrap.enabled=true"
 			nested    = "/production/shop/nested.yaml"
 		)
-		file := "stage: production\nwitan.endpoints: " + s.endpoints() + "\nspring.config.import: witan:/${stage}/shop/single/\n"
+		const file = "stage: production\nwitan.username: shop\nspring.config.import: witan:/${stage}/shop/single/\n"
 		must(t, os.WriteFile(s.dir+"/bootstrap.yaml", []byte(file), 0o600))
 		s.set(t, shopFile, "shop.color: blue\n")
 		s.set(t, directory+"db/host", "db1")
 		s.set(t, nested, "inner: 1\n")
-		shop := s.start(t, "probe", bootstrap, "unset WITAN_ENDPOINTS")
+		shop := s.start(t, "probe", bootstrap, "unset WITAN_USERNAME")
 		test := settingsTest{s, shop}
 		test.deploy(t, "red", "shop.pool: 9\n")
 		shop.want(t, "/bean", "9 [] {}")
