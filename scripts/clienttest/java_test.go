@@ -66,7 +66,7 @@ func TestE2EJavaReportsRejectedDownReport(t *testing.T) {
 	if deleted.Load() {
 		t.Fatal("the instance was deregistered")
 	}
-	p.reported("Witan")
+	wantText(t, p.reported("Witan"), "not today. Check that all members run 0.12.0")
 }
 
 func TestE2EJavaInterruption(t *testing.T) {
