@@ -79,7 +79,7 @@ func (c census) dropRetired(ctx context.Context, src Source) error {
 	if !slices.ContainsFunc(slices.Collect(maps.Values(c)), func(t tally) bool { return t.instances == 0 }) {
 		return nil
 	}
-	space, _, err := openV3(ctx, src, allOfV3)
+	space, err := openV3(ctx, src, allOfV3)
 	if space == nil || err != nil {
 		return err
 	}

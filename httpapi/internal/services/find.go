@@ -44,7 +44,7 @@ func findV2(ctx context.Context, src Source, depth int, matches func(*store.Node
 
 // findV3 returns the first matching key below v3Root, or "".
 func findV3(ctx context.Context, src Source, matches func(v3Key) bool) (found string, err error) {
-	space, _, err := openV3(ctx, src, allOfV3)
+	space, err := openV3(ctx, src, allOfV3)
 	if space == nil || err != nil {
 		return "", err
 	}

@@ -10,7 +10,6 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/internal/v3kv"
@@ -97,7 +96,7 @@ func (f *Follower) Read(ctx context.Context, quorum bool) (service.Listing, erro
 			return service.Listing{}, err
 		}
 	}
-	if l, err := f.readChanged(ctx, &budget.Share{}); l.Partial || err != nil {
+	if l, err := f.readChanged(ctx); l.Partial || err != nil {
 		return l, err
 	}
 	f.Reset()
@@ -105,7 +104,10 @@ func (f *Follower) Read(ctx context.Context, quorum bool) (service.Listing, erro
 	if _, err := f.watch(ctx, 0, 0); err != nil {
 		return service.Listing{}, err
 	}
-	return f.read(ctx, Query{Rights: f.query.Rights, Quorum: quorum}, &budget.Share{})
+	c := collector{query: Query{Rights: f.query.Rights, Quorum: quorum}}
+	err := c.read(ctx, f.source)
+	f.bytes = c.bytes
+	return c.Listing, err
 }
 
 // Exclusion says why the last Read has left out the instances of an open API, or is "".
@@ -125,7 +127,7 @@ func (f *Follower) watch(ctx context.Context, next uint64, revision int64) (uint
 		return 0, err
 	}
 	f.v2 = w
-	space, _, err := openV3(ctx, f.source, q)
+	space, err := openV3(ctx, f.source, q)
 	if err == nil && space != nil && q.Rights.showsV3(q.v3Prefix()) {
 		r := &pb.WatchCreateRequest{PrevKv: true}
 		if r.Key, r.RangeEnd = q.v3Keys(); revision > 0 {
@@ -137,50 +139,46 @@ func (f *Follower) watch(ctx context.Context, next uint64, revision int64) (uint
 	return a.Index, err
 }
 
-// readChanged returns the partial listing that brings the copy up to date. If the result is not Partial, the caller
-// must read all services instead.
-//
-// Its index and view are those of the watchers. A service may be newer, and is then read once more the next time.
-func (f *Follower) readChanged(ctx context.Context, share *budget.Share) (service.Listing, error) {
-	if f.catchUp(ctx, math.MaxInt); f.v2 == nil || f.unknown {
-		return service.Listing{}, nil
-	}
-	var revision int64
-	if f.v3 != nil {
-		revision = f.v3.Position()
-	}
-	q := f.query
-	l := service.Listing{
-		Partial: true, Index: f.v2.Position(), View: q.Rights.view(revision),
-		Services: []service.Service{}, Skipped: []service.Skipped{}, APIs: q.Rights.apis(),
-	}
-	for _, q.Name = range slices.Sorted(maps.Keys(f.changed)) {
-		if service.CheckName(q.Name) != nil { // a key of v3 that is skipped
-			continue
-		}
-		one, err := f.read(ctx, q, share)
-		if err != nil || f.bytes > maxListingBytes {
-			return service.Listing{}, err
-		}
-		if len(one.Services) == 0 {
-			one.Services = []service.Service{{Name: q.Name, Instances: []service.Instance{}}}
-		}
-		l.Services = append(l.Services, one.Services...)
-	}
-	clear(f.changed)
-	return l, ctx.Err() // catchUp may have been cut short
+// changeSet names the services in which a copy differs from the keys at a position. A service may be newer when it is
+// read, and is then read once more the next time.
+type changeSet struct {
+	names []string // sorted
+	at    position // of the watchers
 }
 
-func (f *Follower) read(ctx context.Context, q Query, share *budget.Share) (service.Listing, error) {
-	r, err := open(ctx, f.source, q)
-	if err != nil {
+// takeChanges returns what has changed since the copy, and expects the caller to read it. It returns nil if the caller
+// must read all services instead.
+func (f *Follower) takeChanges(ctx context.Context) (*changeSet, error) {
+	if f.catchUp(ctx, math.MaxInt); f.v2 == nil || f.unknown {
+		return nil, nil
+	}
+	changes := &changeSet{at: position{index: f.v2.Position()}}
+	if f.v3 != nil {
+		changes.at.revision = f.v3.Position()
+	}
+	isSkipped := func(name string) bool { return service.CheckName(name) != nil } // such a key of v3 is no service
+	changes.names = slices.DeleteFunc(slices.Sorted(maps.Keys(f.changed)), isSkipped)
+	clear(f.changed)
+	return changes, ctx.Err() // catchUp may have been cut short
+}
+
+// readChanged returns the partial listing that brings the copy up to date. If the result is not Partial, the caller
+// must read all services instead.
+func (f *Follower) readChanged(ctx context.Context) (service.Listing, error) {
+	changes, err := f.takeChanges(ctx)
+	if changes == nil || err != nil {
 		return service.Listing{}, err
 	}
-	defer r.close()
-	c := collector{query: q, share: share}
-	err = c.collect(ctx, r)
-	f.bytes += c.bytes
-	return c.Listing, err
+	c := collector{query: f.query, bytes: f.bytes}
+	switch err := c.collectOnly(ctx, f.source, changes.names); {
+	case errors.Is(err, errTooLarge):
+		return service.Listing{}, nil
+	case err != nil:
+		return service.Listing{}, err
+	}
+	f.bytes = c.bytes
+	c.Index, c.View = changes.at.index, f.query.Rights.view(changes.at.revision)
+	return c.Listing, nil
 }
 
 // catchUp notes the services of the events that the watchers have, until it has enough of them. It resets f if

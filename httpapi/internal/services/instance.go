@@ -11,7 +11,6 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
@@ -149,7 +148,7 @@ func (c *instanceCall) inV3(ctx context.Context) (*service.Instance, error) {
 		return nil, nil
 	}
 	var failed error
-	found := collector{api: service.V3, share: &budget.Share{}}
+	found := collector{api: service.V3}
 	if space, err := member.Flat(); err == nil { // else the cluster is so new that it has no such keys yet
 		if _, err := space.Walk(ctx, &pb.RangeRequest{Key: []byte(c.key.String())}, func(at v3kv.Cursor) bool {
 			failed = found.addV3Key(at, c.name, c.id)

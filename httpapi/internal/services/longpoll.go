@@ -5,10 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/internal/apierror"
-	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/store"
 )
@@ -67,17 +65,22 @@ func (f *Follower) resume(ctx context.Context, q Query, next uint64, view string
 	return err
 }
 
-// finish is readChanged for the end of a long poll, for which r was opened with q. It reads with the rights of q,
-// because those from grant may be out of date.
-func (f *Follower) finish(ctx context.Context, q Query, r reading, share *budget.Share) (service.Listing, error) {
+// finish is takeChanges for the end of a long poll with the query q, whose own read stands at present. The rights of q
+// count, because those from grant may be out of date.
+func (f *Follower) finish(ctx context.Context, q Query, present position) (*changeSet, error) {
 	defer f.Reset()
 	if !f.hasRights(q.Rights) {
-		return service.Listing{}, nil
+		return nil, nil
 	}
-	f.query.Rights = q.Rights
-	l, err := f.readChanged(ctx, share)
-	if _, revision := parseView(l.View); q.Quorum && (l.Index < r.v2.Index || revision < r.revision && f.v3 != nil) {
-		return service.Listing{}, err // the watchers have not yet got all that the quorum has confirmed
+	changes, err := f.takeChanges(ctx)
+	if changes == nil || err != nil {
+		return nil, err
 	}
-	return l, err
+	if f.v3 == nil {
+		present.revision = 0 // the list has no key of v3
+	}
+	if q.Quorum && !changes.at.covers(present) {
+		return nil, nil // the watchers have not yet got all that the quorum has confirmed
+	}
+	return changes, nil
 }

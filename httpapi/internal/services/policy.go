@@ -148,7 +148,7 @@ func (p *Policy) pollV3(ctx context.Context) (leased string, err error) {
 
 // watchV3 is pollV3 for a Policy without a watcher.
 func (p *Policy) watchV3(ctx context.Context) (leased string, err error) {
-	space, _, err := openV3(ctx, p.source, allOfV3)
+	space, err := openV3(ctx, p.source, allOfV3)
 	if space == nil || err != nil {
 		return "", err
 	}

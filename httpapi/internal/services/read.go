@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/coalesce"
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/internal/v3kv"
@@ -59,13 +59,8 @@ func (q Query) key() store.Key {
 // Read returns what q selects, as it was at one index of v2 and one revision of v3. Hidden keys are left
 // out. Slices other than APIs are not nil.
 func Read(ctx context.Context, src Source, q Query) (service.Listing, error) {
-	r, err := open(ctx, src, q)
-	if err != nil {
-		return service.Listing{}, err
-	}
-	defer r.close()
-	c := collector{query: q, share: &budget.Share{}}
-	err = c.collect(ctx, r)
+	c := collector{query: q}
+	err := c.read(ctx, src)
 	return c.Listing, err
 }
 
@@ -74,13 +69,12 @@ type reading struct {
 	v2 cluster.Answer // only an index if there is no directory
 	v3 v3kv.Space     // nil if none of its keys may be read
 
-	revision int64 // of v3, as a quorum has confirmed it; or 0
-	source   Source
+	source Source
 }
 
 // open begins the read. Unless it fails, the caller closes the result.
 func open(ctx context.Context, src Source, q Query) (r reading, err error) {
-	if r.v3, r.revision, err = openV3(ctx, src, q); err != nil {
+	if r.v3, err = openV3(ctx, src, q); err != nil {
 		return r, err
 	}
 	r.source = src
@@ -100,9 +94,9 @@ func (r reading) close() {
 // collector builds a listing from the keys of one API after the other, each in its own order.
 type collector struct {
 	service.Listing
-	query Query
-	share *budget.Share
-	bytes int
+	query  Query
+	memory *coalesce.Memory // or nil
+	bytes  int
 
 	api          string // of the keys that are being added; "" unless the cluster is unified
 	hasUnguarded bool   // Skipped has the one entry for all unguarded keys
@@ -110,7 +104,17 @@ type collector struct {
 	listed map[string]bool // with Query.Down, the IDs of the last service's instances, whatever their tags
 }
 
-// collect turns the result of open into the listing, and charges its memory to the share.
+// read makes the listing of the query.
+func (c *collector) read(ctx context.Context, src Source) error {
+	r, err := open(ctx, src, c.query)
+	if err != nil {
+		return err
+	}
+	defer r.close()
+	return c.collect(ctx, r)
+}
+
+// collect turns the result of open into the listing, and counts its memory.
 func (c *collector) collect(ctx context.Context, r reading) error {
 	c.Listing = service.Listing{Index: r.v2.Index, Services: []service.Service{}, Skipped: []service.Skipped{}, APIs: c.query.Rights.apis()}
 	if c.query.Down {
@@ -126,6 +130,24 @@ func (c *collector) collect(ctx context.Context, r reading) error {
 	}
 	c.View = c.query.Rights.view(revision)
 	return err
+}
+
+// collectOnly makes a partial listing of the named services, without an index and a view.
+func (c *collector) collectOnly(ctx context.Context, src Source, names []string) error {
+	c.Listing = service.Listing{Partial: true, Services: []service.Service{}, Skipped: []service.Skipped{}, APIs: c.query.Rights.apis()}
+	for _, name := range names {
+		one := collector{query: c.query, memory: c.memory, bytes: c.bytes}
+		one.query.Name = name
+		if err := one.read(ctx, src); err != nil {
+			return err
+		}
+		if len(one.Services) == 0 {
+			one.Services = []service.Service{{Name: name, Instances: []service.Instance{}}}
+		}
+		c.Services = append(c.Services, one.Services...)
+		c.bytes = one.bytes
+	}
+	return nil
 }
 
 func (c *collector) addV2(ctx context.Context, a cluster.Answer) error {
@@ -276,10 +298,19 @@ func (c *collector) charge(key, text string) error {
 	if c.bytes += size; c.bytes > maxListingBytes {
 		return errTooLarge
 	}
-	if !c.share.Take(size) {
-		return budget.ErrExhausted
+	if c.memory != nil && !c.memory.Take(size) {
+		c.dropEntries()
 	}
 	return nil
+}
+
+// dropEntries frees a listing for which memory is short. The collector goes on only to learn the size, and needs the
+// name of the last service for that.
+func (c *collector) dropEntries() {
+	c.Skipped, c.Drains = nil, nil
+	if n := len(c.Services); n > 0 {
+		c.Services = []service.Service{{Name: c.Services[n-1].Name}}
+	}
 }
 
 // entryBytes estimates the memory of a key in a listing. Its text is held as read, parsed and encoded.

@@ -5,14 +5,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/store"
 )
 
 func TestListingHasALimit(t *testing.T) {
-	c := collector{share: &budget.Share{}}
+	var c collector
 	c.Services = []service.Service{{Name: "web"}}
 	// A long key costs no parsing, and is charged like a long value.
 	n := &store.Node{Key: root.Child("web").Child(strings.Repeat("k", 1<<15))}

@@ -56,6 +56,13 @@ func (req request) mayBePartial() bool {
 	return req.partial && req.waitIndex > 0 && req.view != "" && plainList
 }
 
+// spec returns the whole list that the request asks for.
+func (req request) spec() listSpec {
+	spec := listSpec{query: req.Query, prometheus: req.prometheus}
+	spec.query.Quorum = false // each request confirms the member's copy for itself
+	return spec
+}
+
 // listedName returns the service in the path of a list, or "" for all. Unlike the path of an instance, that
 // of a list may be unclean, as in /v2/services//web/. The result has a slash if it is the path of no list.
 func listedName(r *http.Request) string {

@@ -162,13 +162,20 @@ func (r Rights) digest() string {
 		return ""
 	}
 	digest := fnv.New64a()
+	digest.Write([]byte(r.canonical()))
+	return strconv.FormatUint(digest.Sum64(), 36)
+}
+
+// canonical returns a text that is equal for two rights only if they show the same keys.
+func (r Rights) canonical() string {
+	var text []byte
 	for _, prefix := range r.v2Prefixes() {
-		digest.Write([]byte(strconv.Quote(prefix)))
+		text = strconv.AppendQuote(text, prefix)
 	}
 	if r.unified {
-		fmt.Fprintf(digest, "%q %q %q", r.open, r.guestPatterns(), r.v3Ranges(v3Root))
+		text = fmt.Appendf(text, "%q %q %q", r.open, r.guestPatterns(), r.v3Ranges(v3Root))
 	}
-	return strconv.FormatUint(digest.Sum64(), 36)
+	return string(text)
 }
 
 // view returns service.Listing.View: the digest, and the revision at which v3's keys were read if they

@@ -6,10 +6,9 @@ package services
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
-	"runtime"
 	"strconv"
 	"strings"
 	"time"
@@ -26,6 +25,9 @@ import (
 	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/store"
 )
+
+// wakeSpread is how long a list is kept after the response to a long poll, for the others that the same change has woken.
+const wakeSpread = 100 * time.Millisecond
 
 // errWaitOver is why a long poll gets its response although nothing has changed.
 var errWaitOver = errors.New("the wait is over")
@@ -59,10 +61,7 @@ type Server struct {
 	source Source
 	config Config
 	fresh  v2api.Freshness
-
-	// slots is a semaphore for building listings. One change wakes all long polls, and processors
-	// must remain for other requests.
-	slots chan struct{}
+	lists  *lists
 }
 
 // New returns a Server for the keys of src.
@@ -74,7 +73,7 @@ func New(src Source, c Config) *Server {
 	}
 	return &Server{
 		source: src, config: c, fresh: v2api.Freshness{Confirm: confirm, Advice: ", or accept an old list with maxStale=0"},
-		slots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
+		lists: newLists(src, c),
 	}
 }
 
@@ -112,22 +111,24 @@ func (s *Server) serveList(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	access.RecordOf(r.Context()).SetKey(req.key())
-	var changes *Follower // nil unless the response may be partial
+	var follower *Follower // nil unless the response may be partial
 	if req.wait {
 		observe.SetMethod(w, observe.Watch)
+		if req.Rights, err = s.rights(r.Context(), req.Query); err != nil {
+			return err
+		}
 		f := NewFollower(s.config.Policy, s.config.Guard.CallerOf(r.Context()).LocalGrant)
 		defer f.Reset()
 		if err := s.await(r, req, f); err != nil {
 			return err
 		}
 		if req.mayBePartial() {
-			changes = f
+			follower = f
 		} else {
 			f.Reset()
 		}
-	} else if req.Quorum {
-		defer clientconn.CancelOnDisconnect(r)()
 	}
+	defer clientconn.CancelOnDisconnect(r)()
 	if req.Rights, err = s.rights(r.Context(), req.Query); err != nil {
 		return err
 	}
@@ -136,21 +137,71 @@ func (s *Server) serveList(w http.ResponseWriter, r *http.Request) error {
 			return err
 		}
 	}
-	share := s.config.Memory.Share()
-	defer share.Close()
-	body, index, err := s.encode(r.Context(), req, changes, &share)
+	return s.sendList(w, r, req, follower)
+}
+
+// sendList responds with a list that is at least as new as the request's own read. follower may be nil.
+func (s *Server) sendList(w http.ResponseWriter, r *http.Request, req request, follower *Follower) error {
+	ctx, arrived := r.Context(), time.Now()
+	needed, err := positionOf(ctx, s.source, req.Query)
 	if err != nil {
 		return err
 	}
-	h := w.Header()
-	h[reply.HeaderIndex] = []string{strconv.FormatUint(index, 10)}
+	var changes *changeSet
+	if follower != nil {
+		if changes, err = follower.finish(ctx, req.Query, needed); err != nil {
+			return err
+		}
+	}
+	spec := req.spec()
+	if changes != nil {
+		spec.partial, spec.changed = true, changes.names
+		needed = position{max(needed.index, changes.at.index), max(needed.revision, changes.at.revision)}
+	}
+	topic := s.lists.join(spec)
+	if req.wait {
+		defer func() { time.AfterFunc(wakeSpread, topic.Leave) }()
+	} else {
+		defer topic.Leave()
+	}
+	result, err := topic.Get(ctx, func(l list) bool {
+		// TTLs change without a new position. A long poll is not woken by that, so it can do with those of a moment ago.
+		hasPresentTTLs := req.wait || !l.begun.Before(arrived)
+		return l.at.covers(needed) && hasPresentTTLs
+	})
+	if err != nil {
+		return err
+	}
+	defer result.Release()
+	l := result.Value
+	if l.err != nil {
+		return l.err
+	}
+	if changes != nil {
+		l.index, l.view = changes.at.index, req.Rights.view(changes.at.revision)
+	}
+	writeList(w, r, req, l)
+	return nil
+}
+
+func writeList(w http.ResponseWriter, r *http.Request, req request, l list) {
+	if req.waitIndex == 0 { // whoever sends waitIndex gets a view that members of every release understand
+		l.view = service.ViewWithIndex(l.view, l.index)
+	}
+	var head []byte
+	if !req.prometheus {
+		head = fmt.Appendf(make([]byte, 0, 80), `{"index":%d,"view":"%s",`, l.index, l.view)
+	}
+	h, size := w.Header(), len(head)+len(l.body)
+	h[reply.HeaderIndex] = []string{strconv.FormatUint(l.index, 10)}
 	h.Set("Cache-Control", "no-store")
 	// With a length, a gateway knows that this is no stream of events which it could resume.
-	h[reply.HeaderContentLength] = []string{strconv.Itoa(len(body))}
+	h[reply.HeaderContentLength] = []string{strconv.Itoa(size)}
 	h[reply.HeaderContentType] = reply.JSONType
+	clientconn.ExpectBody(r, size)
 	w.WriteHeader(http.StatusOK)
-	reply.Body(w, body)
-	return nil
+	reply.Body(w, head)
+	reply.Body(w, l.body)
 }
 
 // rights returns the caller's current rights. It rejects a caller to whom q can show nothing:
@@ -178,19 +229,14 @@ func (s *Server) await(r *http.Request, req request, f *Follower) error {
 		ctx, stop = context.WithTimeoutCause(ctx, limit, errWaitOver)
 		defer stop()
 	}
-	rights, err := s.rights(r.Context(), req.Query)
-	if err != nil {
-		return err
-	}
 	defer clientconn.OnDisconnect(r, func() { cancel(nil) })()
-	req.Rights = rights
 	if replaced, err := s.catchUp(r.Context(), req); replaced || err != nil {
 		return err
 	}
-	if err := f.resume(r.Context(), req.Query, req.next(), cmp.Or(req.view, rights.digest())); err != nil {
+	if err := f.resume(r.Context(), req.Query, req.next(), cmp.Or(req.view, req.Rights.digest())); err != nil {
 		return err
 	}
-	err = s.fresh.WhileFresh(ctx, req.maxStale, func(ctx context.Context) error { // a member that is cut off sees no change
+	err := s.fresh.WhileFresh(ctx, req.maxStale, func(ctx context.Context) error { // a member that is cut off sees no change
 		f.Await(ctx)
 		return context.Cause(ctx)
 	})
@@ -198,59 +244,4 @@ func (s *Server) await(r *http.Request, req request, f *Follower) error {
 		return nil
 	}
 	return err
-}
-
-// encode returns the body of the response and its index. share then holds the memory of the body. changes may be nil.
-func (s *Server) encode(ctx context.Context, req request, changes *Follower, share *budget.Share) ([]byte, uint64, error) {
-	r, err := open(ctx, s.source, req.Query)
-	if err != nil {
-		return nil, 0, err
-	}
-	defer r.close()
-	select {
-	case s.slots <- struct{}{}:
-		defer func() { <-s.slots }()
-	case <-ctx.Done():
-		return nil, 0, ctx.Err()
-	}
-	c := collector{query: req.Query, share: share}
-	if changes != nil {
-		c.Listing, err = changes.finish(ctx, req.Query, r, share)
-	}
-	if err == nil && !c.Partial {
-		share.Close()
-		err = c.collect(ctx, r)
-	}
-	if err != nil {
-		return nil, 0, err
-	}
-	body, err := json.Marshal(req.document(c.Listing))
-	share.Close()
-	share.Force(cap(body))
-	return append(body, '\n'), c.Index, err
-}
-
-// document returns the listing in the shape that the request asks for.
-func (req request) document(l service.Listing) any {
-	if req.prometheus {
-		return targetGroups(l)
-	}
-	if req.waitIndex == 0 { // whoever sends waitIndex gets a view that members of every release understand
-		l.View = service.ViewWithIndex(l.View, l.Index)
-	}
-	if req.Name == "" {
-		return l
-	}
-	one := service.Service{Name: req.Name, Instances: []service.Instance{}}
-	if len(l.Services) > 0 {
-		one = l.Services[0]
-	}
-	return struct {
-		Index uint64 `json:"index"`
-		View  string `json:"view"`
-		service.Service
-		Skipped []service.Skipped `json:"skipped"`
-		APIs    []string          `json:"apis,omitzero"`
-		Drains  []service.Drain   `json:"drains,omitzero"`
-	}{l.Index, l.View, one, l.Skipped, l.APIs, l.Drains}
 }

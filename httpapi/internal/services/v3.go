@@ -58,20 +58,20 @@ func (q Query) splitV3(key string) (name, id string, shown bool) {
 }
 
 // openV3 returns v3's keys, or nil if q has no use for them. With q.Quorum, the member's copy then has every
-// change that was committed before the call, and none of those is above revision. Otherwise revision is 0.
-func openV3(ctx context.Context, src Source, q Query) (space v3kv.Space, revision int64, err error) {
+// change that was committed before the call.
+func openV3(ctx context.Context, src Source, q Query) (v3kv.Space, error) {
 	member, ok := src.(v3Source)
 	if !ok || len(q.Rights.v3Ranges(v3Root)) == 0 {
-		return nil, 0, nil
+		return nil, nil
 	}
-	space, err = member.Flat()
+	space, err := member.Flat()
 	if err != nil { // a list without v3's instances would pass for the truth
-		return nil, 0, apierror.New(apierror.Unavailable, status.Convert(err).Message()).Retry(time.Second)
+		return nil, apierror.New(apierror.Unavailable, status.Convert(err).Message()).Retry(time.Second)
 	}
 	if q.Quorum && q.Rights.open != access.V3 {
-		revision, err = space.Walk(ctx, &pb.RangeRequest{Key: []byte(v3Root)}, func(v3kv.Cursor) bool { return false })
+		_, err = space.Walk(ctx, &pb.RangeRequest{Key: []byte(v3Root)}, func(v3kv.Cursor) bool { return false })
 	}
-	return space, revision, err
+	return space, err
 }
 
 // addV3 adds v3's instances to the services, and returns the revision that it has read.

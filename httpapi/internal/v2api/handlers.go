@@ -6,6 +6,7 @@ import (
 	"runtime"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi/internal/coalesce"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/apierror"
@@ -20,7 +21,7 @@ func New(b Backend, c Config) *Server {
 		config:      c,
 		encodeSlots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 	}
-	s.settings = settingsDirs{unchecked: b, config: &s.config, slots: s.encodeSlots, byScope: map[store.Scope]*settingsDir{}}
+	s.settings = settingsDirs{unchecked: b, config: &s.config, slots: s.encodeSlots, shared: coalesce.NewGroup[store.Scope, *settingsState](s.config.Memory)}
 	s.fresh.Confirm = func() error {
 		root, err := b.Get(c.Closing, cluster.Read{Quorum: true}) // it is in every group
 		closeTree(root)

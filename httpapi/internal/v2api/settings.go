@@ -86,42 +86,42 @@ func (s *Server) serveSettings(w http.ResponseWriter, r *http.Request, q *settin
 		observe.SetMethod(w, observe.Watch)
 	}
 	dir := s.settings.join(q.scope)
-	defer dir.leave()
+	defer dir.Leave()
 	stop := clientconn.CancelOnDisconnect(r) // the metrics then do not count a client that leaves as a failure
 	state, index, err := s.presentSettings(r.Context(), dir, q)
 	stop()
 	if err != nil {
 		return err
 	}
-	if q.wait && state.view == q.view {
-		changed := state.changed
-		state.release()
+	if q.wait && state.Value.view == q.view {
+		changed := state.Value.changed
+		state.Release()
 		return s.awaitSettings(w, r, q, changed)
 	}
 	return s.sendSettings(w, r, q, state, index)
 }
 
 // sendSettings responds with a state, and releases it.
-func (s *Server) sendSettings(w http.ResponseWriter, r *http.Request, q *settingsRequest, state *settingsState, index uint64) error {
-	defer state.release()
+func (s *Server) sendSettings(w http.ResponseWriter, r *http.Request, q *settingsRequest, state *sharedSettings, index uint64) error {
+	defer state.Release()
 	// The state was read for everybody, and the caller may have lost the permission since the request began.
 	if err := s.mayReadBelow(r.Context(), q.scope.Key); err != nil {
 		return err
 	}
-	head := fmt.Appendf(make([]byte, 0, 80), `{"view":"%s","index":%d,`, state.view, index)
-	h, size := w.Header(), len(head)+len(state.body)
+	head := fmt.Appendf(make([]byte, 0, 80), `{"view":"%s","index":%d,`, state.Value.view, index)
+	h, size := w.Header(), len(head)+len(state.Value.body)
 	h.Set(reply.HeaderIndex, strconv.FormatUint(index, 10))
 	h.Set(reply.HeaderContentLength, strconv.Itoa(size)) // also tells a gateway that this is no stream of events
 	h[reply.HeaderContentType] = reply.JSONType
 	clientconn.ExpectBody(r, size)
 	reply.Body(w, head)
-	reply.Body(w, state.body)
+	reply.Body(w, state.Value.body)
 	return nil
 }
 
 // presentSettings returns a state that has every change acknowledged before the call, or before maxStale, and an
 // index at which that state held. The caller releases the state.
-func (s *Server) presentSettings(ctx context.Context, dir *settingsDir, q *settingsRequest) (*settingsState, uint64, error) {
+func (s *Server) presentSettings(ctx context.Context, dir settingsDir, q *settingsRequest) (*sharedSettings, uint64, error) {
 	if q.maxStale == 0 {
 		s.fresh.refresh(waiterMaxStale) // for the wait, and for a client that falls back to maxStale
 	} else if _, err := s.fresh.Require(ctx, q.maxStale); err != nil {
@@ -139,7 +139,7 @@ func (s *Server) presentSettings(ctx context.Context, dir *settingsDir, q *setti
 	if err != nil {
 		return nil, 0, err
 	}
-	return state, max(a.Index, state.index), nil
+	return state, max(a.Index, state.Value.index), nil
 }
 
 // mayReadBelow fails unless the caller may now read all that is below key.

@@ -5,14 +5,13 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"strings"
-	"sync/atomic"
 	"unicode/utf8"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/internal/undo"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/watch"
 )
 
 // The size of the largest directory that /v2/settings serves.
@@ -24,22 +23,15 @@ const (
 // missingSettings is the body of a directory that does not exist.
 const missingSettings = `"exists":false,"values":{}}` + "\n"
 
-// settingsState is a directory at one index. Requests share it, and change only holders.
+// settingsState is a directory at one index. Requests share it, and do not change it.
 type settingsState struct {
-	index   uint64
-	view    string
-	body    []byte     // the response from "exists" on
-	err     error      // in place of view and body
-	changed *broadcast // woken when the directory may differ
+	index uint64
+	view  string
+	body  []byte // the response from "exists" on
+	err   error  // in place of view and body
 
-	holders atomic.Int64
-	share   budget.Share // has the memory of body until the last holder is done
-}
-
-func (st *settingsState) release() {
-	if st.holders.Add(-1) == 0 {
-		st.share.Close()
-	}
+	watcher *watch.Watcher // open for as long as the state is the latest
+	changed *broadcast     // woken when the directory may differ
 }
 
 // read fills the state from the member's own copy.
@@ -64,12 +56,7 @@ func (st *settingsState) read(from *settingsDirs, scope store.Scope) error {
 		if err := walkSettings(a.Tree, scope, encoder.add); err != nil {
 			return err
 		}
-		body := encoder.finish()
-		// Until here, the slots bound the memory.
-		if len(body) > reply.Chunk && !st.share.Take(cap(body)) {
-			return budget.ErrExhausted
-		}
-		st.body = body
+		st.body = encoder.finish()
 	}
 	st.view = viewOf(st.body)
 	return nil

@@ -25,7 +25,7 @@ type settingsWaiter struct {
 	server  *Server
 	request *http.Request
 	query   *settingsRequest
-	dir     *settingsDir
+	dir     settingsDir
 	changed *broadcast // that of a state with the client's view
 	audit   *access.Postponed
 
@@ -101,7 +101,7 @@ func (sw *settingsWaiter) Resume(w http.ResponseWriter, waker watch.Waker) (done
 //
 // A later state is newer than the request too, so a change needs no second quorum read. The claim that nothing
 // has changed does.
-func (sw *settingsWaiter) poll(ctx context.Context) (*settingsState, uint64, error) {
+func (sw *settingsWaiter) poll(ctx context.Context) (*sharedSettings, uint64, error) {
 	s, q := sw.server, sw.query
 	if err := s.mayReadBelow(ctx, q.scope.Key); err != nil {
 		return nil, 0, err
@@ -111,11 +111,11 @@ func (sw *settingsWaiter) poll(ctx context.Context) (*settingsState, uint64, err
 		if err != nil {
 			return nil, 0, err
 		}
-		if state.view != q.view {
-			return state, state.index, nil
+		if state.Value.view != q.view {
+			return state, state.Value.index, nil
 		}
-		sw.changed = state.changed
-		state.release()
+		sw.changed = state.Value.changed
+		state.Release()
 	}
 	if !time.Now().Before(sw.deadline) {
 		return s.presentSettings(ctx, sw.dir, q)
@@ -138,6 +138,6 @@ func (sw *settingsWaiter) Close() {
 		sw.stopUsers()
 		sw.changed.unsubscribe(sw.waker)
 	}
-	sw.dir.leave()
+	sw.dir.Leave()
 	sw.audit.Finish()
 }

@@ -1,0 +1,46 @@
+package coalesce
+
+import (
+	"github.com/witan-kv/witan/httpapi/internal/memqueue"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+)
+
+// Memory counts what one read needs. As on other routes, a response of up to reply.Chunk bytes is free, so that it is
+// served while large ones wait.
+type Memory struct {
+	share  *memqueue.Share
+	needed int
+	short  bool
+}
+
+// Take counts n more bytes, and reports whether the budget has all that were counted. After the first false, the reader
+// must keep nothing more, but should go on counting, so that its next attempt has enough.
+func (m *Memory) Take(n int) bool {
+	m.needed += n
+	missing := m.needed - m.share.Held()
+	if !m.short && m.needed > reply.Chunk && missing > 0 && !m.share.Take(missing) {
+		m.short = true
+		m.share.Close()
+	}
+	return !m.short
+}
+
+// Short reports whether Take has failed.
+func (m *Memory) Short() bool { return m.short }
+
+// Discard ends a read that has failed for a reason that more memory would not cure.
+func (m *Memory) Discard() {
+	m.short = false
+	m.share.Close()
+}
+
+// Keep ends a read whose value has n bytes. It releases the rest, which was needed only to build the value.
+func (m *Memory) Keep(n int) {
+	if n > m.needed {
+		m.Take(n - m.needed)
+	}
+	if n <= reply.Chunk {
+		n = 0
+	}
+	m.share.Shrink(n)
+}
