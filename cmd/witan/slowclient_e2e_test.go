@@ -85,7 +85,8 @@ func TestE2EPausedClientsOfAGateway(t *testing.T) {
 
 	const closed = "closed a gRPC connection"
 	poll.Until(t, "somebody reacts to the paused clients", func() bool {
-		return strings.Count(gateway.Log(), closed) >= paused || strings.Contains(member.Log(), closed)
+		relieved := strings.Count(gateway.Log(), closed) + strings.Count(gateway.Log(), "ended a gRPC stream")
+		return relieved >= paused || strings.Contains(member.Log(), closed)
 	})
 	write("quiet", "new")
 	if r, err := healthy.Recv(); len(r.GetEvents()) != 1 || strings.Contains(member.Log(), closed) {

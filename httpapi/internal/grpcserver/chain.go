@@ -39,6 +39,7 @@ func (s *Server) serve(_ any, stream grpc.ServerStream) error {
 	w := grpc.ServerTransportStreamFromContext(ctx).(wire) // New has checked it
 	c := &Call{ServerStream: stream, Method: w.Method(), ctx: ctx, conn: connOf(ctx), wire: w, share: s.newShare()}
 	c.Route = route.OfCall(c.Method)
+	c.paced.call = c
 	s.calls.Add(1)
 	s.begun.Add(1)
 	c.conn.turns.Streams.Add(1)

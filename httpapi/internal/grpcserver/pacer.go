@@ -93,6 +93,8 @@ type pacedStream struct {
 	turns int   // that have begun and not ended
 	slow  bool  // its last message with a turn took longer than promptTurn
 	next  *turn // in a queue
+
+	call *Call // never changes
 }
 
 // lags reports whether a further message may stay unsent for long. A stream's first message is presumed not to.
@@ -280,10 +282,10 @@ func (p *pacer) abandon(u *unsent, s *pacedStream) {
 	p.dispatchLocked()
 }
 
-// markOverdue marks the turns of a connection that have lasted for timeout, and reports whether it has any. They may
+// markOverdue marks the turns of a connection that have lasted for timeout, and returns their streams. They may
 // belong to unread streams of a gateway. A member can free those only by closing a connection that other clients need, so
 // their lane moves on without them.
-func (p *pacer) markOverdue(u *unsent, timeout time.Duration) (found bool) {
+func (p *pacer) markOverdue(u *unsent, timeout time.Duration) (streams []*pacedStream) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for e := u.turns.Front(); e != nil; e = e.Next() {
@@ -292,10 +294,12 @@ func (p *pacer) markOverdue(u *unsent, timeout time.Duration) (found bool) {
 			t.overdue = true
 			t.lane.recent--
 		}
-		found = found || t.overdue
+		if t.overdue {
+			streams = append(streams, t.stream)
+		}
 	}
 	p.dispatchLocked()
-	return found
+	return streams
 }
 
 // blockers returns those of the stalled connections that keep messages waiting, in their own lane or by what they take from

@@ -5,6 +5,9 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 const (
@@ -16,13 +19,18 @@ const (
 	stallPatience = 2 * time.Second
 )
 
+// errStalled has the code on which etcd's clients resume a watch.
+var errStalled = status.Error(codes.Unavailable, "proxy: the client has not read this stream in time; open it again")
+
 // stalls closes the connections that do not read. A client may stop reading a stream for as long as it likes, as with
 // etcd, until its memory is needed. Then its whole connection is closed, because grpc-go cannot drop what it has queued
 // for a single stream.
 //
 // A client that stops reading at a gateway also leaves its next responses with the member. The member could free them only
-// by closing the gateway's connection, which other clients need. So the gateway closes its own client after the write
-// timeout, and the member gives a gateway that much more time.
+// by closing the gateway's connection, which other clients need. So after the write timeout the gateway ends that
+// stream, which cancels its call to the member, and the member gives a gateway that much more time. The client's other
+// streams, such as its lease renewals, go on. What the stream has left unread stays queued, and keeps its turns and its
+// part of the budget, so the connection is still closed when those are needed.
 type stalls struct {
 	config *Config
 	pacer  *pacer
@@ -53,24 +61,29 @@ func (s *stalls) forget(u *unsent) {
 	delete(s.watched, u)
 }
 
-// check closes the stalled connections that exhaust the budget, block the pacer, or hold memory of a member behind a gateway.
+// check closes the stalled connections that exhaust the budget or block the pacer. At a gateway, it also ends the
+// stalled streams that hold memory of a member.
 func (s *stalls) check() {
 	defer s.reschedule()
 	var stalled []*unsent
 	for _, u := range s.list() {
 		duration := u.measureStall()
-		hasOverdueTurn := s.pacer.markOverdue(u, s.config.Limits.WriteTimeout)
+		overdue := s.pacer.markOverdue(u, s.config.Limits.WriteTimeout)
 		// A quiet gateway looks stalled as soon as its slow clients pause, and its other clients need the connection.
 		shared := u.conn.turns.Relayed.Load()
 		if shared {
 			duration -= s.config.Limits.WriteTimeout
 		}
 		timedOut := duration >= s.config.Limits.WriteTimeout
-		burdensMember := s.config.Gateway && hasOverdueTurn && timedOut
-		switch {
-		case u.bytes.Load() > allowance && (burdensMember || s.budgetIsNeeded(duration)):
+		holdsMuch := u.bytes.Load() > allowance
+		if holdsMuch && s.budgetIsNeeded(duration) {
 			s.close(u)
-		case duration >= stallPatience && !shared:
+			continue
+		}
+		if s.config.Gateway && holdsMuch && timedOut {
+			s.endStreams(u, overdue)
+		}
+		if duration >= stallPatience && !shared {
 			stalled = append(stalled, u)
 		}
 	}
@@ -85,6 +98,18 @@ func (s *stalls) budgetIsNeeded(stalled time.Duration) bool {
 	urgent := stalled >= stallPatience && used > limit/2
 	timedOut := stalled >= s.config.Limits.WriteTimeout && used > limit/4
 	return urgent || timedOut
+}
+
+// endStreams relieves the member behind a gateway of the streams of u that are not read.
+func (s *stalls) endStreams(u *unsent, streams []*pacedStream) {
+	for _, stream := range streams {
+		call := stream.call
+		if call.ServerStream.Context().Err() != nil { // it has ended, but its messages are still unread
+			continue
+		}
+		s.config.Logger.Info().Str("client", u.conn.remote).Str("method", call.Method).Msg("ended a gRPC stream whose client does not read it")
+		call.Abort(errStalled)
+	}
 }
 
 func (s *stalls) close(u *unsent) {

@@ -1,6 +1,8 @@
 package grpcserver
 
 import (
+	"errors"
+
 	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/status"
 
@@ -49,8 +51,11 @@ func (c *Call) ReleaseTurn() {
 
 // abandonTurnsIfReset is called when the handler has returned. If the stream was reset or its connection closed during a
 // send, grpc-go may have dropped the message without returning its buffer (docs/internals/libraries.md §7).
+//
+// A stream that was ended for a stall keeps its turns. Its status queues behind its messages, which still take memory.
 func (c *Call) abandonTurnsIfReset() {
-	if c.ServerStream.Context().Err() != nil {
+	stalled := errors.Is(c.Outcome(nil), errStalled)
+	if c.ServerStream.Context().Err() != nil && !stalled {
 		c.conn.server.pacer.abandon(&c.conn.unsent, &c.paced)
 	}
 }
