@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/simtest"
@@ -64,5 +65,29 @@ func TestSlowRequestsEndWithTheirClients(t *testing.T) {
 			c.HangUp()
 		}
 		poll.Until(t, "all contexts have ended", func() bool { return m.waiting.Load() == 0 })
+	})
+}
+
+// slowLogins is a member whose users are not known until the context of the request ends.
+type slowLogins struct{ *hangingMember }
+
+func (m slowLogins) LocalAuth() (*auth.Table, bool) { return m.users.Load(), false }
+
+func (m slowLogins) Auth(ctx context.Context) (*auth.Table, error) { return nil, m.hang(ctx) }
+
+func TestLoginsEndWithTheirClients(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		m := slowLogins{&hangingMember{member: newMember(t)}}
+		c := apitest.OpenConn(t, apitest.Serve(t, m, httpapi.Config{}))
+		time.Sleep(time.Second)
+		others := m.waiting.Load()
+		fmt.Fprintf(c, "GET /v2/keys/a HTTP/1.1\r\nHost: x\r\n%s\r\n\r\n", apitest.Basic("alice:pw"))
+		poll.Until(t, "the login waits", func() bool { return m.waiting.Load() == others+1 })
+		c.HangUp()
+		time.Sleep(3 * time.Second)
+		if m.waiting.Load() != others {
+			t.Error("the login has outlasted its client")
+		}
 	})
 }

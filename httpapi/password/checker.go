@@ -24,9 +24,8 @@ var (
 )
 
 const (
-	maxPasswordBytes = 72               // bcrypt ignores the rest
-	maxRemembered    = 1 << 14          // entries in each cache
-	maxQueueTime     = 30 * time.Second // the longest wait for bcrypt
+	maxPasswordBytes = 72      // bcrypt ignores the rest
+	maxRemembered    = 1 << 14 // entries in each cache
 )
 
 // Attempt is one presentation of a password.
@@ -48,10 +47,8 @@ type Checker struct {
 	key   [16]byte
 	seed  maphash.Seed
 
-	// Semaphores. bcrypt runs on at most half of the processors. An attempt first acquires the lane
-	// of its address, so a flood from one address has only one waiter for processors.
-	processors chan struct{}
-	lanes      [64]chan struct{}
+	line    line                              // for bcrypt
+	compare func(hash, password []byte) error // bcrypt's; tests make it take simulated time
 
 	mu       sync.RWMutex
 	clients  map[uint64]digest // by clientOf: the last attempt, if it was right
@@ -67,19 +64,17 @@ func NewChecker(cost int) *Checker {
 		cost = bcrypt.DefaultCost
 	}
 	c := &Checker{
-		cost:       cost,
-		dummy:      fmt.Sprintf("$2a$%02d$%s", cost, strings.Repeat(".", 53)),
-		seed:       maphash.MakeSeed(),
-		processors: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
-		clients:    map[uint64]digest{},
-		right:      map[digest]bool{},
-		wrong:      map[digest]bool{},
-		pending:    map[digest]bool{},
+		cost:    cost,
+		dummy:   fmt.Sprintf("$2a$%02d$%s", cost, strings.Repeat(".", 53)),
+		seed:    maphash.MakeSeed(),
+		line:    line{processors: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))},
+		compare: bcrypt.CompareHashAndPassword,
+		clients: map[uint64]digest{},
+		right:   map[digest]bool{},
+		wrong:   map[digest]bool{},
+		pending: map[digest]bool{},
 	}
 	_, _ = rand.Read(c.key[:]) // it never fails
-	for i := range c.lanes {
-		c.lanes[i] = make(chan struct{}, 1)
-	}
 	return c
 }
 
@@ -101,10 +96,10 @@ func (c *Checker) Hash(ctx context.Context, password string) (string, error) {
 	if !usable(password) {
 		return "", ErrUnusable
 	}
-	if err := acquire(ctx, c.processors); err != nil {
+	if err := acquire(ctx, c.line.processors); err != nil {
 		return "", err
 	}
-	defer func() { <-c.processors }()
+	defer func() { <-c.line.processors }()
 	hash, err := bcrypt.GenerateFromPassword([]byte(password), c.cost)
 	return string(hash), err
 }
@@ -113,11 +108,11 @@ func (c *Checker) Hash(ctx context.Context, password string) (string, error) {
 // at the Checker's cost, so that what depends on the password can tell that it has not changed.
 func (c *Checker) Rehash(ctx context.Context, password, old string) (string, error) {
 	if cost, err := bcrypt.Cost([]byte(old)); err == nil && cost == c.cost && usable(password) {
-		if err := acquire(ctx, c.processors); err != nil {
+		if err := acquire(ctx, c.line.processors); err != nil {
 			return "", err
 		}
 		same := bcrypt.CompareHashAndPassword([]byte(old), []byte(password)) == nil
-		<-c.processors
+		<-c.line.processors
 		if same {
 			return old, nil
 		}
@@ -171,8 +166,10 @@ func (c *Checker) checkThrottled(ctx context.Context, a *Attempt, d digest, clie
 	}
 	c.mu.Unlock()
 
-	time.Sleep(delay)
-	err := c.verify(ctx, a, d, network)
+	err := sleep(ctx, delay)
+	if err == nil {
+		err = c.verify(ctx, a, d, network)
+	}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -193,10 +190,9 @@ func (c *Checker) verify(ctx context.Context, a *Attempt, d digest, network stri
 	if known, err := c.recall(d); known {
 		return err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, maxQueueTime, ErrThrottled)
-	defer cancel()
-	lane := c.lanes[maphash.String(c.seed, network)%uint64(len(c.lanes))]
-	for _, queue := range []chan struct{}{lane, c.processors} {
+	ctx, lane, leave := c.line.join(ctx, network)
+	defer leave()
+	for _, queue := range []chan struct{}{lane.turn, c.line.processors} {
 		if err := acquire(ctx, queue); err != nil {
 			return err
 		}
@@ -205,7 +201,8 @@ func (c *Checker) verify(ctx context.Context, a *Attempt, d digest, network stri
 			return err
 		}
 	}
-	err := bcrypt.CompareHashAndPassword([]byte(a.Hash), []byte(a.Password))
+	err := c.compare([]byte(a.Hash), []byte(a.Password))
+	c.line.record(lane, err == nil)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err != nil {
@@ -256,9 +253,12 @@ func remember[K comparable, V any](cache map[K]V, key K, value V) {
 	cache[key] = value
 }
 
-func acquire(ctx context.Context, semaphore chan<- struct{}) error {
+func sleep(ctx context.Context, d time.Duration) error {
+	if d == 0 {
+		return nil
+	}
 	select {
-	case semaphore <- struct{}{}:
+	case <-time.After(d):
 		return nil
 	case <-ctx.Done():
 		return context.Cause(ctx)

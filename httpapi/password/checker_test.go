@@ -89,14 +89,14 @@ func TestRepeatsAreNoGuesses(t *testing.T) {
 func TestOnlyNewPasswordsNeedBcrypt(t *testing.T) {
 	withChecker(t, func(t *testing.T, c *Checker, try tryFunc) {
 		_, _ = try("alice", "right", "10.0.0.1:1")
-		for range cap(c.processors) {
-			c.processors <- struct{}{}
+		for range cap(c.line.processors) {
+			c.line.processors <- struct{}{}
 		}
 		if _, err := try("alice", "right", "10.0.0.2:1"); err != nil {
 			t.Errorf("a verified password: %v", err)
 		}
 		for _, user := range []string{"bob", "unknown"} {
-			if delay, err := try(user, "right", "10.0.0.1:1"); delay != maxQueueTime || !errors.Is(err, ErrThrottled) {
+			if delay, err := try(user, "right", "10.0.0.1:1"); delay != patience || !errors.Is(err, ErrThrottled) {
 				t.Errorf("%s did not wait for bcrypt: %v after %v", user, err, delay)
 			}
 		}

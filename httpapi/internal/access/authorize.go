@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/password"
@@ -38,7 +39,9 @@ func (g *Guard) Authorize(need route.Access, next http.Handler) http.Handler {
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if t, current := g.localTables(); !t.open() || !current || isForeignOpenWrite(r, g.config.CORS) {
+			stop := clientconn.CancelOnDisconnect(r) // a password may wait for bcrypt
 			c, err := g.admitCaller(r, need)
+			stop()
 			if err != nil {
 				g.reject(w, r, need, g.explain(r, err))
 				return
