@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -17,13 +16,6 @@ const (
 	PassedName = "passed"
 	// OpenName is the key that keeps a one-time barrier open.
 	OpenName = "open"
-)
-
-// In a crowd of more than largeRound, an arrival does not wake all the others: the waiter that completes
-// the round ends it. They look again after lookPerWaiter for each of them, in case it has died first.
-const (
-	largeRound    = 32
-	lookPerWaiter = 10 * time.Millisecond
 )
 
 // Barrier holds waiters back until Count of them wait at the same time. It lets those through and closes
@@ -70,14 +62,18 @@ func (b Barrier) Wait(ctx context.Context, until time.Time) error {
 	if err := b.Validate(); err != nil {
 		return err
 	}
-	seen := make(map[string]bool)
+	w := &barrierWaiter{Barrier: b, until: until, shared: newSlot[roster]()}
+	if b.inMember() {
+		w.shared = b.Local.barriers.enter(b.Dir)
+		defer b.Local.barriers.leave(b.Dir, 0)
+	}
 	for losses := 0; ; losses++ {
 		own, err := b.Join(ctx, CountMarker+strconv.Itoa(b.Count))
 		if err != nil {
 			return err
 		}
 		if err = own.Err(); err == nil { // a repeated request may have lost its place
-			err = own.While(ctx, func(ctx context.Context) error { return b.awaitRound(ctx, &own, until, seen) })
+			err = own.While(ctx, func(ctx context.Context) error { return w.awaitRound(ctx, &own) })
 		}
 		if ctx.Err() != nil && b.Once.given() {
 			b.abandon(ctx, own)
@@ -106,61 +102,23 @@ func (b Barrier) abandon(ctx context.Context, own Place) {
 	}
 }
 
-// awaitRound returns nil when own may pass. Any waiter that sees a complete round ends it. It adds
-// the names that it sees to seen.
-func (b Barrier) awaitRound(ctx context.Context, own *Place, until time.Time, seen map[string]bool) error {
-	for {
-		l, err := b.List(ctx, b.Dir, Read{Stale: true})
-		if err != nil || hasPassed(l, own.Token) {
-			return err
-		}
-		r := b.nextRound(l)
-		maps.Copy(seen, r.names)
-		switch {
-		case r.complete() && r.staysOpen:
-			err = b.Write(ctx, Op{Kind: Set, Key: child(b.Dir, OpenName)})
-		case r.complete():
-			err = b.setPassed(ctx, l, r.last)
-		case Passed(until):
-			return b.incomplete(r, seen)
-		default:
-			err = b.awaitOthers(ctx, own, r, l.Index, until)
-		}
-		if err != nil {
-			return err
-		}
-	}
-}
-
-// awaitOthers returns nil when the round, which was read at index, may be complete, or at until.
-func (b Barrier) awaitOthers(ctx context.Context, own *Place, r round, index uint64, until time.Time) error {
-	if err := own.stay(ctx); err != nil {
-		return err
-	}
-	if len(r.names) <= largeRound || r.staysOpen {
-		return b.await(ctx, b.Dir, index, until)
-	}
-	next := time.Now().Add(time.Duration(len(r.names)) * lookPerWaiter)
-	return b.await(ctx, child(b.Dir, PassedName), index, earliest(until, next))
-}
-
 // Withdraw settles whether a waiter that leaves has passed. Another may have listed its key and be
 // about to end the round. Rewriting the key "passed" after the removal makes that attempt fail.
 func (b Barrier) Withdraw(ctx context.Context, own Place) (passed bool, _ error) {
 	if err := own.Release(ctx); err != nil {
 		return false, err
 	}
-	l, err := b.List(ctx, b.Dir, Read{Stale: true})
+	g, _, err := b.readGate(ctx)
 	if err != nil {
 		return false, err
 	}
-	if err := b.setPassed(ctx, l, passedIndex(l)); err != nil {
+	if err := b.setPassed(ctx, g, g.passedIndex()); err != nil {
 		return false, err
 	}
-	if l, err = b.List(ctx, b.Dir, Read{Stale: true}); err != nil {
+	if g, _, err = b.readGate(ctx); err != nil {
 		return false, err
 	}
-	if passed = hasPassed(l, own.Token); !passed && b.Once.given() {
+	if passed = g.lets(own.Token); !passed && b.Once.given() {
 		if err := b.Write(ctx, own.forget()); !b.cause(err).Gone() {
 			return false, err
 		}
@@ -168,11 +126,25 @@ func (b Barrier) Withdraw(ctx context.Context, own Place) (passed bool, _ error)
 	return passed, nil
 }
 
-// setPassed writes the key "passed", unless somebody has done so since l. Either way it has changed.
-func (b Barrier) setPassed(ctx context.Context, l Listing, index uint64) error {
+// readGate reads the gate without the waiters, and returns the index at which it has read the key "passed".
+func (b Barrier) readGate(ctx context.Context) (g gate, index uint64, _ error) {
+	passed, err := b.Get(ctx, child(b.Dir, PassedName), Read{Limit: 1, Stale: true})
+	if err != nil {
+		return gate{}, 0, err
+	}
+	if !passed.Node.Dir {
+		g.passed = passed.Node
+	}
+	open, err := b.Get(ctx, child(b.Dir, OpenName), Read{Limit: 1, Stale: true})
+	g.isOpen = open.Found && !open.Node.Dir
+	return g, passed.Index, err
+}
+
+// setPassed writes the key "passed", unless somebody has done so since g was read. Either way it has changed.
+func (b Barrier) setPassed(ctx context.Context, g gate, index uint64) error {
 	op := Op{Kind: Create, Key: child(b.Dir, PassedName), Value: strconv.FormatUint(index, 10)}
-	if n := l.Find(PassedName); n != nil {
-		op.Kind, op.PrevIndex = Update, n.Modified
+	if g.passed.Key != "" {
+		op.Kind, op.PrevIndex = Update, g.passed.Modified
 	}
 	err := b.Write(ctx, op)
 	c := b.cause(err)

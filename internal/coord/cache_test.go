@@ -44,7 +44,7 @@ func (t *tree) remove(key string) {
 	before := len(t.files)
 	maps.DeleteFunc(t.files, func(other string, _ Node) bool { return other == key || strings.HasPrefix(other, key+"/") })
 	if len(t.files) < before {
-		t.history = append(t.history, Change{Node: Node{Key: key, Created: old.Created, Dir: !isFile}, Removed: true})
+		t.history = append(t.history, Change{Node: Node{Key: key, Created: old.Created, Modified: t.index() + 1, Dir: !isFile}, Removed: true})
 	}
 }
 
@@ -120,6 +120,33 @@ func TestLineCacheEqualsListing(t *testing.T) {
 			err := line.look(t.Context(), cache, keys.index(), func(l Listing) { got = l.Nodes })
 			if want, _ := line.Contenders(t.Context(), "/l", false); err != nil || !slices.Equal(got, want.Nodes) {
 				return errors.Join(err, fmt.Errorf("the cache has %v, and the directory %v", got, want.Nodes))
+			}
+		}
+		return nil
+	})
+}
+
+func TestRosterEqualsListing(t *testing.T) {
+	eachSeed(t, func(keys *tree, random *rand.Rand) error {
+		terms := Terms{Store: Store{Keys: keys, Local: &Local{}}, Dir: "/b"}
+		var followed roster
+		for range 600 {
+			key := fmt.Sprint("/b/", random.IntN(3*longLine))
+			if random.IntN(10) == 0 {
+				key = child("/b", []string{PassedName, OpenName}[random.IntN(2)])
+			}
+			switch n := random.IntN(100); {
+			case n < 2:
+				keys.cleared = keys.index()
+			case n < 25:
+				keys.remove(key)
+			default:
+				keys.put(key, n%10 > 0, n%2 == 0)
+			}
+			var listed roster
+			err := errors.Join(followed.update(t.Context(), terms, keys.index(), false), listed.update(t.Context(), terms, 0, true))
+			if err != nil || followed.gate != listed.gate || !slices.Equal(followed.waiters.Nodes, listed.waiters.Nodes) {
+				return errors.Join(err, fmt.Errorf("the roster has %v, and the directory %v", followed, listed))
 			}
 		}
 		return nil

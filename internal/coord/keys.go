@@ -67,6 +67,7 @@ type Page struct {
 type Change struct {
 	Node
 	IsNew, Removed bool // IsNew: by a create
+	LongValue      bool // the value is left out
 }
 
 // Kind is what an operation does.

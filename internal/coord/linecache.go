@@ -48,6 +48,7 @@ func (c *lineCache) follow(ctx context.Context, t Terms) bool {
 	}
 	for _, change := range changes {
 		if isIn(t.Dir, change.Key) {
+			change.Value = ""
 			c.apply(change)
 		}
 	}
@@ -70,7 +71,6 @@ func (c *lineCache) apply(change Change) {
 		}
 	}
 	if !change.Removed && change.Expires {
-		change.Value = ""
 		i, _ := slices.BinarySearchFunc(c.Nodes, change.Created, createdAt)
 		c.Nodes = slices.Insert(c.Nodes, i, change.Node)
 	}

@@ -12,9 +12,11 @@ const maxIdleQueues = 1024
 // Local is what the requests of one member share, so that they neither repeat each other's reads nor
 // race each other. Each request still reads and writes with its own permissions. The zero value is ready.
 type Local struct {
-	lines  shared[lineCache]
-	queues shared[queueCursor]
-	topics shared[publishers]
+	lines    shared[lineCache]
+	barriers shared[roster]
+	queues   shared[queueCursor]
+	ready    shared[queueCursor] // see Queue.Ready
+	topics   shared[publishers]
 }
 
 // shared holds a value for each directory that is in use.

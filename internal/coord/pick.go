@@ -153,8 +153,8 @@ func (w *worker) look(ctx context.Context) (sight, error) {
 
 // list moves the cursor on until it knows the given number of free jobs. A member reads ahead for its next requests.
 func (w *worker) list(ctx context.Context, c *queueCursor, wanted int) error {
-	claims, err := w.Get(ctx, w.dir(claimsDir), Read{After: c.after, KeysOnly: true, Stale: true})
-	if err != nil {
+	claims, err := w.listClaims(ctx, c, wanted)
+	if claims == nil || err != nil {
 		return err
 	}
 	c.index = cmp.Or(c.index, claims.Index)

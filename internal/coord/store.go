@@ -38,6 +38,10 @@ type Store struct {
 	// learns of a removal by its next renewal.
 	AwaitRemoval func(ctx context.Context, key string, index uint64) bool
 
+	// AskReady, if set, asks a member for the ids of the n oldest jobs that Queue.Ready finds in dir. It is for a client,
+	// and may fail for any reason.
+	AskReady func(ctx context.Context, dir string, n int) ([]string, error)
+
 	// BeforeWait, if set, is called before each wait for somebody else. Most calls never get there.
 	BeforeWait func()
 }

@@ -81,7 +81,32 @@ func (c *call) checkWrites(dir string) error {
 	return err
 }
 
-func listJobs(c *call) error { return c.respondJobs(c.queue().Jobs, coord.JobInfo.Position) }
+func listJobs(c *call) error {
+	if c.isSet("ready") {
+		return listReady(c)
+	}
+	return c.respondJobs(c.queue().Jobs, coord.JobInfo.Position)
+}
+
+// listReady responds with the jobs that the next claims would get. It has no further pages.
+func listReady(c *call) error {
+	limit := c.number("limit", defaultPage, maxPage)
+	if err := c.begin(); err != nil {
+		return err
+	}
+	ready, err := c.queue().Ready(c.ctx, coord.Read{Limit: limit, MaxBytes: maxResponseBytes})
+	if err != nil {
+		return err
+	}
+	jobs, values := []job{}, c.valueBudget()
+	for _, j := range ready {
+		if err := values.add(j.Value); err != nil {
+			return err
+		}
+		jobs = append(jobs, c.jobOf(j))
+	}
+	return c.respondPage("jobs", jobs, "")
+}
 
 func listFailed(c *call) error { return c.respondJobs(c.queue().Failed, coord.JobInfo.Name) }
 

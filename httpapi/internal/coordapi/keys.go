@@ -17,6 +17,9 @@ import (
 	"github.com/witan-kv/witan/watch"
 )
 
+// maxChangeValue is the longest value that Changes returns. It is enough for the name of a waiter.
+const maxChangeValue = 1 << 10
+
 // keys implements coord.Keys for one request. The caller, and so the permissions, are in the context.
 type keys struct {
 	backend v2api.Backend
@@ -172,7 +175,9 @@ func (k *keys) Changes(ctx context.Context, dir string, after uint64, limit int,
 			return nil, 0, err
 		case e != nil:
 			change := coord.Change{Node: nodeOf(e.Node), IsNew: e.Action == store.ActionCreate, Removed: e.Action.Removes()}
-			change.Value = ""
+			if len(change.Value) > maxChangeValue {
+				change.Value, change.LongValue = "", true
+			}
 			changes, after = append(changes, change), e.Index
 			continue
 		case len(more) > 0: // there is more history to read

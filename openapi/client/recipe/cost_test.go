@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"path"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -22,6 +23,7 @@ import (
 func testCosts(t *testing.T, endpoint string) {
 	for name, test := range map[string]func(fixture){
 		"job": testJobCost, "lock": testLockCost, "lost race": testLostRaceCost, "observer": testObserverCost,
+		"claimed": testCostBesideClaims, "departures": testCostOfDepartures,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -89,6 +91,63 @@ func testJobCost(f fixture) {
 	// Claimed jobs must not push the free ones onto another page.
 	f.forKeys(client.Op{Op: client.OpSet}, f.queue().claimKey(""), 50)
 	f.wantEqual(f.costOf(job).Requests, fresh.Requests)
+}
+
+// A member tells which job is free. One that cannot, such as an older one, leaves the client to list the claims.
+func testCostBesideClaims(f fixture) {
+	f.dir = coord.QueuesDir + "/beside claims"
+	f.forKeys(client.Op{Op: client.OpSet}, f.queue().jobKey(""), 700)
+	popBeside := func(claims int) cost {
+		f.forKeys(client.Op{Op: client.OpSet}, f.queue().claimKey(""), claims)
+		return f.costOf(func(f fixture) {
+			job := must(f.queue().TryPop(f.ctx))
+			job.Detach()
+			f.wantEqual(job.ID, coord.ID(uint64(claims)))
+		})
+	}
+	f.wantEqual(popBeside(60), popBeside(600))
+
+	older := f.through(func(r *http.Request) (*http.Response, error) {
+		r.URL.RawQuery = strings.Replace(r.URL.RawQuery, "ready=", "unknown=", 1)
+		return http.DefaultTransport.RoundTrip(r)
+	})
+	job := must(older.queue().TryPop(f.ctx))
+	job.Detach()
+	f.wantEqual(job.ID, coord.ID(601))
+
+	f.forKeys(client.Op{Op: client.OpSet}, f.queue().claimKey(""), 700)
+	f.wantError(errorOf(f.queue().TryPop(f.ctx)), ErrEmpty)
+}
+
+// A waiter in a crowd does not list the barrier again for each departure.
+func testCostOfDepartures(f fixture) {
+	const crowd, departures = 900, 5 // so large that no regular look is due during the test
+	twins := make([]client.Op, crowd)
+	for i := range twins {
+		twins[i] = client.Op{Op: client.OpSet, Key: fmt.Sprintf("%s/%020d%s3", f.dir, i, coord.CountMarker), Value: "twin", TTL: 3600}
+	}
+	must(f.client.Batch(f.ctx, twins...))
+	var listings atomic.Int64
+	watching := make(chan struct{}, 100)
+	counted := f.through(func(r *http.Request) (*http.Response, error) {
+		if r.URL.Query().Has("wait") && strings.HasSuffix(r.URL.Path, coord.PassedName) {
+			watching <- struct{}{}
+		} else if r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, f.dir) {
+			listings.Add(1)
+		}
+		return http.DefaultTransport.RoundTrip(r)
+	})
+	waiter := background(func() error { return counted.cyclic(3, "a").Wait(f.ctx) })
+	for range departures {
+		<-watching
+		must(f.client.Set(f.ctx, f.dir+"/"+coord.PassedName, "0", nil))
+	}
+	<-watching
+	if n := listings.Load(); n >= departures {
+		f.Errorf("%d departures took %d listings", departures, n)
+	}
+	f.wantError(f.cyclic(3, "b").Wait(f.ctx), nil)
+	f.wantError(<-waiter, nil)
 }
 
 func testLockCost(f fixture) {

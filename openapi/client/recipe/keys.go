@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/http/httptrace"
+	"net/url"
 	"path"
 	"sync/atomic"
 	"time"
@@ -24,7 +26,7 @@ type keys struct {
 
 func storeOf(c *client.Client, dir string) coord.Store {
 	k := keys{c, dir}
-	return coord.Store{Keys: k, AwaitRemoval: k.awaitRemoval}
+	return coord.Store{Keys: k, AwaitRemoval: k.awaitRemoval, AskReady: k.askReady}
 }
 
 func terms(c *client.Client, dir string, ttl time.Duration, value string) coord.Terms {
@@ -173,6 +175,29 @@ func (k keys) awaitRemoval(ctx context.Context, key string, index uint64) bool {
 		}
 	}
 	return false
+}
+
+// errOnlyKeys is the error of askReady for a queue that only its keys give access to.
+var errOnlyKeys = errors.New("the queue is not directly in " + coord.QueuesDir)
+
+// askReady is coord.Store.AskReady.
+func (k keys) askReady(ctx context.Context, dir string, n int) ([]string, error) {
+	if path.Dir(dir) != coord.QueuesDir {
+		return nil, errOnlyKeys
+	}
+	target := fmt.Sprintf("/v2/queues/%s/jobs?ready=true&limit=%d", url.PathEscape(path.Base(dir)), n)
+	return hedged(ctx, 0, func(ctx context.Context) (ids []string, _ error) {
+		var page struct {
+			Jobs []struct {
+				ID string `json:"id"`
+			} `json:"jobs"`
+		}
+		err := k.client.Call(ctx, http.MethodGet, target, nil, &page)
+		for _, job := range page.Jobs {
+			ids = append(ids, job.ID)
+		}
+		return ids, err
+	})
 }
 
 func (k keys) Changes(ctx context.Context, dir string, after uint64, limit int, wait time.Duration) ([]coord.Change, uint64, error) {
