@@ -1290,6 +1290,10 @@ paths:
       summary: List the jobs
       description: Ready and claimed jobs are listed first, followed by delayed jobs and then failed jobs. A page ends early if its values reach 4 MiB.
       parameters: &jobsParameters
+        - name: ready
+          in: query
+          description: List only the oldest jobs that are ready, which the next claims would get. The response has no further page, so `after` is rejected.
+          schema: { type: boolean, default: false }
         - $ref: '#/components/parameters/pageLimit'
         - $ref: '#/components/parameters/pageAfter'
       responses:
