@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"iter"
-	"strings"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -74,7 +73,8 @@ type revisionReader struct {
 
 	next      func() (mvccpb.Event_EventType, string, bool) // pulls from changes
 	stop      func()
-	malformed error // of list
+	malformed error            // of list
+	ahead     []*indexedChange // pulled from next, and not yet returned
 }
 
 // changes yields the changes that the reader selects. A key is valid until the next change.
@@ -97,33 +97,81 @@ func (r *revisionReader) Measure(each func(size int)) error {
 		e.value = ""
 		return fieldBytes(proto.Size(e.fill(&kv)) + fieldBytes(e.size))
 	}
-	for kind, key := range r.changes {
+	measure := func(c *indexedChange) error {
 		var e, previous entry
-		hasPrevious, err := r.page.getVersions(&e, &previous, r.revision, kind, key)
+		hasPrevious, err := r.page.getVersions(&e, &previous, r.revision, c.kind, c.key())
 		if err != nil {
-			return r.page.store.base.FailIfDamaged(err)
+			return err
 		}
 		size := sizeOf(&e)
-		if kind != mvccpb.Event_PUT {
+		if c.kind != mvccpb.Event_PUT {
 			size += 2 // the tag and value of the type
 		}
 		if hasPrevious {
 			size += sizeOf(&previous)
 		}
 		each(size)
+		return nil
 	}
-	return r.page.store.base.FailIfDamaged(r.malformed)
+	next, stop := iter.Pull2(r.changes)
+	defer stop()
+	r.page.maxBytes = 0 // no value is needed
+	for {
+		batch := r.pull(nil, next, r.page.store.limits.batch)
+		if len(batch) == 0 {
+			return r.page.store.base.FailIfDamaged(r.malformed)
+		}
+		if err := r.page.eachPrefetched(batch, measure); err != nil {
+			return r.page.store.base.FailIfDamaged(err)
+		}
+	}
+}
+
+// pull fills batch up to n changes, or until next has no more.
+func (r *revisionReader) pull(batch []*indexedChange, next func() (mvccpb.Event_EventType, string, bool), n int) []*indexedChange {
+	for len(batch) < n {
+		kind, key, more := next()
+		if !more {
+			break
+		}
+		batch = append(batch, &indexedChange{stored: recordSpace + key, revision: int64(r.revision), kind: kind})
+	}
+	return batch
+}
+
+// eachPrefetched calls each for changes of one revision, whose records it has read together. A read for each key would
+// cost several times as much once the revision is too large for the memtables.
+func (p *eventPage) eachPrefetched(changes []*indexedChange, each func(*indexedChange) error) error {
+	defer p.DropPrefetched()
+	if err := p.prefetch(changes); err != nil {
+		return err
+	}
+	for _, c := range changes {
+		if err := each(c); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (r *revisionReader) Next(limit int) ([]*mvccpb.Event, error) {
 	p := &r.page
 	defer func() { p.events, p.bytes, p.last = nil, 0, entry{} }() // so that the reader keeps no value
-	for len(p.events) < limit && p.bytes < v3kv.PartBytes {
-		kind, key, more := r.next()
-		if !more {
+	p.maxBytes = v3kv.PartBytes
+	add := func(c *indexedChange) error {
+		if p.bytes >= p.maxBytes {
+			return nil // it stays ahead
+		}
+		r.ahead = r.ahead[1:]
+		return p.addEvent(r.revision, c.kind, c.key())
+	}
+	for len(p.events) < limit && p.bytes < p.maxBytes {
+		n := min(limit-len(p.events), p.store.limits.batch)
+		r.ahead = r.pull(r.ahead, r.next, n)
+		if len(r.ahead) == 0 {
 			break
 		}
-		if err := p.addEvent(r.revision, kind, strings.Clone(key)); err != nil {
+		if err := p.eachPrefetched(r.ahead[:min(n, len(r.ahead))], add); err != nil {
 			return nil, p.store.base.FailIfDamaged(err)
 		}
 	}

@@ -38,8 +38,13 @@ func (p *eventPage) addLongRevision(revision uint64, record *historyRecord) erro
 	changes = slices.Clone(changes)
 	slices.SortFunc(changes, func(a, b placedChange) int { return cmp.Compare(a.place, b.place) })
 	p.examined += len(changes)
-	for _, c := range changes {
-		if err := p.addEvent(revision, c.kind, c.key); err != nil {
+	add := func(c *indexedChange) error { return p.addEvent(revision, c.kind, c.key()) }
+	for part := range slices.Chunk(changes, p.store.limits.batch) {
+		batch := make([]*indexedChange, len(part))
+		for i, c := range part {
+			batch[i] = &indexedChange{stored: recordSpace + c.key, revision: int64(revision), kind: c.kind}
+		}
+		if err := p.eachPrefetched(batch, add); err != nil {
 			return err
 		}
 	}
