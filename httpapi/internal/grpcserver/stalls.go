@@ -76,14 +76,14 @@ func (s *stalls) check() {
 		}
 		timedOut := duration >= s.config.Limits.WriteTimeout
 		holdsMuch := u.bytes.Load() > allowance
-		if holdsMuch && s.budgetIsNeeded(duration) {
+		burdensMember := s.config.Gateway && holdsMuch && timedOut
+		if burdensMember && s.endStreams(u, overdue) {
+			continue // that frees the messages that were not queued yet, which may be enough for the budget
+		}
+		switch {
+		case holdsMuch && s.budgetIsNeeded(duration):
 			s.close(u)
-			continue
-		}
-		if s.config.Gateway && holdsMuch && timedOut {
-			s.endStreams(u, overdue)
-		}
-		if duration >= stallPatience && !shared {
+		case duration >= stallPatience && !shared:
 			stalled = append(stalled, u)
 		}
 	}
@@ -100,8 +100,9 @@ func (s *stalls) budgetIsNeeded(stalled time.Duration) bool {
 	return urgent || timedOut
 }
 
-// endStreams relieves the member behind a gateway of the streams of u that are not read.
-func (s *stalls) endStreams(u *unsent, streams []*pacedStream) {
+// endStreams relieves the member behind a gateway of the streams of u that are not read, and reports whether any was
+// still open.
+func (s *stalls) endStreams(u *unsent, streams []*pacedStream) (ended bool) {
 	for _, stream := range streams {
 		call := stream.call
 		if call.ServerStream.Context().Err() != nil { // it has ended, but its messages are still unread
@@ -109,7 +110,9 @@ func (s *stalls) endStreams(u *unsent, streams []*pacedStream) {
 		}
 		s.config.Logger.Info().Str("client", u.conn.remote).Str("method", call.Method).Msg("ended a gRPC stream whose client does not read it")
 		call.Abort(errStalled)
+		ended = true
 	}
+	return ended
 }
 
 func (s *stalls) close(u *unsent) {

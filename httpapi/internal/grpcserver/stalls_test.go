@@ -33,7 +33,7 @@ func TestWhenAPausedClientIsClosed(t *testing.T) {
 		"a member waits for a gateway": {fromGateway: true, method: watch, bytes: quarter, after: 2 * timeout},
 		"even if it is urgent":         {fromGateway: true, method: get, bytes: half, after: timeout + stallPatience},
 		"a gateway has memory":         {atGateway: true, method: watch, bytes: some, after: never},
-		"a gateway needs its budget":   {atGateway: true, method: watch, bytes: quarter, after: timeout},
+		"a gateway needs its budget":   {atGateway: true, method: watch, bytes: quarter, after: timeout + stallCheck},
 		"within the allowance":         {atGateway: true, method: watch, bytes: large, after: never},
 		"the member has responded":     {atGateway: true, method: get, bytes: some, after: never},
 		"a backup may pause":           {atGateway: true, method: snapshot, bytes: some, after: never},
@@ -74,6 +74,7 @@ func TestAGatewayEndsOnlyTheUnreadStream(t *testing.T) {
 		conn := s.dial(0)
 		watch, renewals := s.openStream(t.Context(), conn), s.openStream(t.Context(), conn)
 		watch.ask(400 << 10)
+		watch.ask(2 << 20) // it waits behind the first, and fills a quarter of the budget until the stream ends
 		synctest.Wait()
 		for second := range 30 {
 			renewals.expectWithin(time.Millisecond, 10)
