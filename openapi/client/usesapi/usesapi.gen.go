@@ -1490,6 +1490,9 @@ type RetryFailedJobParams struct {
 type ListJobsParams struct {
 	_ [0]func()
 
+	// Ready List only the oldest jobs that are ready, which the next claims would get. The response has no further page, so `after` is rejected.
+	Ready *bool `form:"ready,omitempty" json:"ready,omitempty"`
+
 	// Limit The maximum number of entries in a page. The default is 100, and the upper limit is 1,000.
 	Limit *PageLimit `form:"limit,omitempty" json:"limit,omitempty"`
 
@@ -1503,6 +1506,9 @@ type ListJobsParams struct {
 // HeadJobsParams defines parameters for HeadJobs.
 type HeadJobsParams struct {
 	_ [0]func()
+
+	// Ready List only the oldest jobs that are ready, which the next claims would get. The response has no further page, so `after` is rejected.
+	Ready *bool `form:"ready,omitempty" json:"ready,omitempty"`
 
 	// Limit The maximum number of entries in a page. The default is 100, and the upper limit is 1,000.
 	Limit *PageLimit `form:"limit,omitempty" json:"limit,omitempty"`
@@ -7012,6 +7018,18 @@ func NewListJobsRequest(server string, name string, params *ListJobsParams) (*ht
 		// per the OpenAPI spec (e.g. "color=blue,black,brown").
 		var rawQueryFragments []string
 
+		if params.Ready != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "ready", *params.Ready, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Limit != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
@@ -7099,6 +7117,18 @@ func NewHeadJobsRequest(server string, name string, params *HeadJobsParams) (*ht
 		// styled parameters, preserving literal commas as delimiters
 		// per the OpenAPI spec (e.g. "color=blue,black,brown").
 		var rawQueryFragments []string
+
+		if params.Ready != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "ready", *params.Ready, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
 
 		if params.Limit != nil {
 
