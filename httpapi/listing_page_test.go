@@ -164,6 +164,11 @@ func TestPageWorkIsBounded(t *testing.T) {
 }
 
 func TestLargeReadsNeedMemory(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, testLargeReadsNeedMemory)
+}
+
+func testLargeReadsNeedMemory(t *testing.T) {
 	m := newMember(t)
 	set(m, "/d/a", strings.Repeat("v", 100_000))
 	s := httpapi.NewServer(m, httpapi.Config{})

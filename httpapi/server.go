@@ -220,6 +220,7 @@ func newServer(c Config) *Server {
 	handler := c.Observer.Wrap(http.HandlerFunc(s.serveHTTP))
 	c.Admission.WatchKeyBytes = cmp.Or(c.Admission.WatchKeyBytes, int(memory.Limit()-memory.Limit()/4)) // what Take can get
 	s.limiter = admission.New(c.Admission, nil)
+	s.bodies.Waiting = s.limiter
 	s.backups = backupslot.New(s.limiter, c.Limits.WriteTimeout)
 	s.longPolls = longpoll.New(longpoll.Config{
 		Count:         s.limiter.CountParked,

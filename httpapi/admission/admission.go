@@ -3,7 +3,6 @@ package admission
 import (
 	"net/http"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -27,28 +26,25 @@ type Limits struct {
 	Connections   int // open connections
 	WatchKeyBytes int // the memory that the long keys of watches can get
 
-	// Memory rejects watches and gRPC connections before the process runs out of memory. It may be nil.
+	// Memory rejects watches, gRPC connections and bursts of requests before the process runs out of memory. It may be nil.
 	Memory *memguard.Guard
 }
 
 // Limiter applies Limits. It is safe for concurrent use.
 type Limiter struct {
-	limits  Limits
-	rate    *httprate.RateLimiter
-	shares  shares
-	backups atomic.Int64 // backups and snapshots that are being served
-
-	mu        sync.Mutex
-	inFlight  int
-	byAddress map[string]int // Invariant: no entry is 0.
+	limits   Limits
+	rate     *httprate.RateLimiter
+	shares   shares
+	inFlight *inFlight
+	backups  atomic.Int64 // backups and snapshots that are being served
 }
 
 // New returns a Limiter. parked returns the number of watches that are still open after their
 // handlers have returned. It is nil if there are none, or if CountParked counts them.
 func New(limits Limits, parked func() int) *Limiter {
 	l := &Limiter{
-		limits: limits, byAddress: map[string]int{},
-		shares: shares{others: parked, guard: limits.Memory, byConnection: map[string]tally{}, byAddress: map[string]tally{}},
+		limits: limits, inFlight: newInFlight(limits),
+		shares: shares{others: parked, guard: limits.Memory, byConnection: map[string]tally{}, byAddress: map[string]tally{}, grpcByAddress: map[string]int{}},
 		rate:   httprate.NewRateLimiter(limits.Rate, time.Second, httprate.WithResponseHeaders(httprate.ResponseHeaders{})),
 	}
 	if limits.Watches > 0 {
@@ -72,17 +68,18 @@ func (l *Limiter) Concurrency(next http.Handler) http.Handler {
 				reject(w, r, rejected)
 				return
 			}
-			defer l.release(r.RemoteAddr, c.holds)
+			defer l.release(r.RemoteAddr, c)
 		}
 		next.ServeHTTP(w, r)
 	})
 }
 
-// requestClaim returns the claim of r. It is empty for a request that ends by itself, such as a lease renewal whose
-// body has arrived.
+// requestClaim returns the claim of r. A request that ends by itself holds nothing of the pools. An example is a lease
+// renewal whose body has arrived.
 func requestClaim(r *http.Request, rt *route.Route) claim {
 	if !httpserver.IsWatch(r) {
-		return claim{}
+		payload := len(r.URL.RawQuery) + httpserver.UncountedBody(r)
+		return claim{load: load{requests: 1, bytes: requestBytes + copies*payload, connections: 1}}
 	}
 	c := claimOf(rt.Call)
 	if c.holds[watches] > 0 && r.Header.Get(headerFallback) == "poll" {
@@ -96,43 +93,14 @@ func (l *Limiter) admit(remote string, c claim) *apierror.Error {
 	if c.holds != (tally{}) {
 		return l.shares.take(remote, tally{}, c)
 	}
-	if reason, limit := l.enter(hostOf(remote)); reason != "" {
-		return exceeded(apierror.Unavailable, reason, limit)
-	}
-	return nil
+	return l.inFlight.enter(hostOf(remote), c.load)
 }
 
-func (l *Limiter) release(remote string, holds tally) {
-	if holds != (tally{}) {
-		l.shares.count(remote, holds, -1)
+func (l *Limiter) release(remote string, c claim) {
+	if c.holds != (tally{}) {
+		l.shares.count(remote, c.holds, -1)
 	} else {
-		l.leave(hostOf(remote))
-	}
-}
-
-// enter counts a request, or returns which limit it would exceed.
-func (l *Limiter) enter(address string) (reason string, limit int) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	switch {
-	case exceeds(l.byAddress[address]+1, l.limits.InFlightPerAddress):
-		return "too many requests of this address are in flight: --max-inflight-per-address", l.limits.InFlightPerAddress
-	case exceeds(l.inFlight+1, l.limits.InFlight):
-		return "too many requests are in flight: --max-inflight-requests", l.limits.InFlight
-	}
-	l.inFlight++
-	l.byAddress[address]++
-	return "", 0
-}
-
-func (l *Limiter) leave(address string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.inFlight--
-	if n := l.byAddress[address]; n > 1 {
-		l.byAddress[address] = n - 1
-	} else {
-		delete(l.byAddress, address)
+		l.inFlight.leave(hostOf(remote), c.load)
 	}
 }
 

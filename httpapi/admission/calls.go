@@ -9,32 +9,30 @@ import (
 )
 
 // EnterCall is Concurrency and AllowRate for a gRPC call from an address with its port. Unless it rejects the
-// call, LeaveCall must follow.
-func (l *Limiter) EnterCall(rt *route.Route, remote string) *apierror.Error {
+// call, LeaveCall must follow with the same arguments. isAlone says that the connection has no other call or stream.
+func (l *Limiter) EnterCall(rt *route.Route, remote string, isAlone bool) *apierror.Error {
 	if address := hostOf(remote); l.limits.Rate > 0 && l.rate.OnLimit(reply.Discard{}, new(http.Request), "address "+address) {
 		return exceeded(apierror.TooManyRequests, "address "+address+tooFast, l.limits.Rate)
 	}
-	return l.admit(remote, callClaim(rt))
+	rejected := l.admit(remote, callClaim(rt, isAlone))
+	if rejected != nil && rt.Waits == route.Never {
+		rejected.Disconnect = false // the client's other calls need the connection
+	}
+	return rejected
 }
 
 // LeaveCall ends what EnterCall has begun.
-func (l *Limiter) LeaveCall(rt *route.Route, remote string) {
-	l.release(remote, callClaim(rt).holds)
+func (l *Limiter) LeaveCall(rt *route.Route, remote string, isAlone bool) {
+	l.release(remote, callClaim(rt, isAlone))
 }
 
-func callClaim(rt *route.Route) claim {
-	if rt.Waits == route.Never {
-		return claim{}
+func callClaim(rt *route.Route, isAlone bool) claim {
+	if rt.Waits != route.Never {
+		return claimOf(rt.Pattern)
 	}
-	return claimOf(rt.Pattern)
+	c := claim{load: load{requests: 1, bytes: callBytes}}
+	if isAlone {
+		c.load.connections = 1
+	}
+	return c
 }
-
-// OpenWatch counts a watch of an unknown client. Unless it rejects the watch, CloseWatch must follow.
-//
-// Deprecated: Use [Limiter.StreamOf], which counts the watch for its client.
-func (l *Limiter) OpenWatch() *apierror.Error { return l.admit("", claim{holds: tally{watches: 1}}) }
-
-// CloseWatch ends what OpenWatch has begun.
-//
-// Deprecated: Use [Limiter.StreamOf].
-func (l *Limiter) CloseWatch() { l.release("", tally{watches: 1}) }

@@ -20,6 +20,10 @@ const (
 // and memory has no reserve above the limit.
 const addressMemoryFactor = 48
 
+// fewConnections is how many gRPC connections without a waiting client an address may have before they must leave memory
+// free. Up to there, probes and operators can use the reserve of a member that is full of watchers.
+const fewConnections = 512
+
 // The Go client replaces a quiet long poll with an event stream, which costs six times as much. headerFallback says that
 // it continues to poll if the stream is rejected. Each such stream leaves pollReserve bytes free. Otherwise the streams of
 // the first clients would lock out the polls of the others.
@@ -32,6 +36,7 @@ const (
 type claim struct {
 	holds    tally
 	priority memguard.Priority
+	load     load // of a request in flight, which holds nothing of the pools
 }
 
 // claimOf returns the claim of a request that waits, or stays open for further messages. method is its gRPC method, if
@@ -39,13 +44,13 @@ type claim struct {
 func claimOf(method string) claim {
 	switch method {
 	case "/etcdserverpb.Lease/LeaseKeepAlive":
-		return claim{tally{keepAlives: 1, memory: streamBytes}, memguard.Renewal}
+		return claim{holds: tally{keepAlives: 1, memory: streamBytes}, priority: memguard.Renewal}
 	case "/etcdserverpb.Watch/Watch":
-		return claim{tally{streams: 1, memory: streamBytes}, memguard.NewWaiter}
+		return claim{holds: tally{streams: 1, memory: streamBytes}, priority: memguard.NewWaiter}
 	case "/grpc.health.v1.Health/Watch": // a client that checks health this way does not use a connection without it
-		return claim{tally{watches: 1, healthWatches: 1, memory: handlerBytes}, memguard.Connection}
+		return claim{holds: tally{watches: 1, healthWatches: 1, memory: handlerBytes}, priority: memguard.Connection}
 	}
-	return claim{tally{watches: 1, memory: handlerBytes}, memguard.NewWaiter}
+	return claim{holds: tally{watches: 1, memory: handlerBytes}, priority: memguard.NewWaiter}
 }
 
 // heldAt returns the memory for which a client must leave a share to others when it asks with priority p. Watch streams
@@ -85,20 +90,30 @@ func (s *shares) socketsLocked() int { return max(s.total[connections], s.grpcCo
 // OpenConnection counts a gRPC connection, unless there is no memory for it. If ok, the caller must call release once.
 //
 // Rejecting calls would come too late: a connection has its goroutines and buffers before its first call, and etcd's
-// client keeps one open to every member.
-func (l *Limiter) OpenConnection() (release func(), ok bool) {
-	s := &l.shares
+// client keeps one open to every member. The connections of an address that have no waiting client leave about as much free
+// as they hold. Otherwise they could fill the heap, and nothing would be left for their calls.
+func (l *Limiter) OpenConnection(remote string) (release func(), ok bool) {
+	s, address := &l.shares, hostOf(remote)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.guard.Admit(memguard.Connection, connectionBytes, s.socketsLocked()) {
+	withoutWaiters := s.grpcByAddress[address] - s.byAddress[address][connections]
+	forCalls := max(withoutWaiters-fewConnections, 0) * connectionBytes
+	if !s.guard.Admit(memguard.Connection, connectionBytes+forCalls, s.socketsLocked()) {
 		return nil, false
 	}
-	s.grpcConnections++
-	s.guard.Add(connectionBytes)
+	s.countConnectionLocked(address, 1)
 	return func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.grpcConnections--
-		s.guard.Add(-connectionBytes)
+		s.countConnectionLocked(address, -1)
 	}, true
+}
+
+func (s *shares) countConnectionLocked(address string, sign int) {
+	s.grpcConnections += sign
+	s.grpcByAddress[address] += sign
+	if s.grpcByAddress[address] == 0 {
+		delete(s.grpcByAddress, address)
+	}
+	s.guard.Add(sign * connectionBytes)
 }

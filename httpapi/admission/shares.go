@@ -66,6 +66,7 @@ type shares struct {
 	// Invariant: no entry is zero. Those of byConnection do not count the connection itself.
 	byConnection, byAddress map[string]tally
 	grpcConnections         int
+	grpcByAddress           map[string]int // Invariant: no entry is 0.
 }
 
 // take counts a claim for a connection, unless it rejects. remote is the client's address with its port, or "" if it is
@@ -161,7 +162,7 @@ func (l *Limiter) StreamOf(remote string) Stream { return Stream{shares: &l.shar
 // Open counts a watch whose keys take so many bytes of the memory budget. Unless it rejects, Close must follow.
 func (s *Stream) Open(bytes int) *apierror.Error {
 	want := tally{watches: 1, keyBytes: bytes, memory: watchBytes}
-	rejected := s.shares.take(s.remote, s.held, claim{want, memguard.AddedWatch})
+	rejected := s.shares.take(s.remote, s.held, claim{holds: want, priority: memguard.AddedWatch})
 	if rejected == nil {
 		s.held.add(want, 1)
 	}

@@ -2,8 +2,8 @@
 // large responses.
 //
 // A server has one [Budget], and each request has a [Share] of it. A request reserves bytes before
-// it allocates them, and returns them when its response is sent. Small requests are short-lived and
-// are not counted.
+// it allocates them, and returns them when its response is sent. A read for which nothing is free waits
+// in [Share.Read]. Small requests are counted by package admission instead.
 package budget
 
 import (
@@ -26,6 +26,7 @@ var ErrExhausted = errors.New("this server holds as much for its clients as it m
 type Budget struct {
 	limit int64
 	used  atomic.Int64
+	reads Line
 
 	hasWaiters atomic.Bool // freed != nil; lets release skip the lock
 	mu         sync.Mutex
@@ -90,11 +91,16 @@ func (b *Budget) nextRelease() <-chan struct{} {
 }
 
 // Share is the part of a budget that one request holds. It is not safe for concurrent use. The zero
-// Share is unlimited, and supports only Take, Held and Close.
+// Share is unlimited, and supports only Take, Read, Held and Close.
 type Share struct {
 	budget *Budget
 	held   int64
 	beside int64 // bytes of the same request in other shares
+
+	// Only Read uses these.
+	level    level
+	setAside int64 // bytes that the budget counts for the share even while it holds fewer
+	refused  int64 // what the share would have held after the last Take that failed
 }
 
 // Share returns a share that holds nothing yet.
@@ -108,6 +114,9 @@ func (b *Budget) ShareBeside(held int) Share { return Share{budget: b, beside: i
 type Request struct {
 	context.Context
 	Held int // bytes, for the body and its decoded form
+
+	// Connection is nil unless the responses of many requests can pile up in it.
+	Connection interface{ Overdrawn() bool }
 }
 
 type requestKey struct{}
@@ -128,8 +137,20 @@ func (b *Budget) ShareOf(ctx context.Context) Share {
 	return b.Share()
 }
 
+// HasBacklog reports whether the connection of the [Request] that ctx derives from must get no more responses for now.
+func HasBacklog(ctx context.Context) bool {
+	r, ok := ctx.Value(requestKey{}).(*Request)
+	return ok && r.Connection != nil && r.Connection.Overdrawn()
+}
+
+// counted returns the bytes that the budget counts for the share.
+func (s *Share) counted() int64 { return max(s.held, s.setAside) }
+
+// missing returns how many bytes the budget must give, so that the share can hold n more.
+func (s *Share) missing(n int) int64 { return max(s.held+int64(n)-s.counted(), 0) }
+
 // own returns the bytes that the share's request has.
-func (s *Share) own() int64 { return s.held + s.beside }
+func (s *Share) own() int64 { return s.counted() + s.beside }
 
 // Held returns how many bytes the share has.
 func (s *Share) Held() int { return int(s.held) }
@@ -140,19 +161,22 @@ func (s *Share) Take(n int) bool {
 	if s.budget == nil {
 		return true
 	}
-	if !s.budget.take(int64(n), s.own(), s.budget.limit-s.budget.limit/4) {
+	size, more := s.held+int64(n), s.missing(n)
+	if more > 0 && !s.budget.take(more, s.own(), s.budget.ceiling(s.takeLevel(), size)) {
+		s.refused = size
 		return false
 	}
-	s.held += int64(n)
+	s.held = size
 	return true
 }
 
 // Wait reserves n more bytes, and blocks until they are available. It returns ctx's error if ctx
 // ends first. Use it once the response has begun.
 func (s *Share) Wait(ctx context.Context, n int) error {
-	for !s.budget.take(int64(n), s.own(), s.budget.limit) {
+	more := s.missing(n)
+	for more > 0 && !s.budget.take(more, s.own(), s.budget.limit) {
 		freed := s.budget.nextRelease()
-		if s.budget.take(int64(n), s.own(), s.budget.limit) { // released before nextRelease was called
+		if s.budget.take(more, s.own(), s.budget.limit) { // released before nextRelease was called
 			break
 		}
 		select {
@@ -167,14 +191,15 @@ func (s *Share) Wait(ctx context.Context, n int) error {
 
 // Force reserves n more bytes, even beyond the limit. Use it for memory that is already allocated.
 func (s *Share) Force(n int) {
-	s.budget.used.Add(int64(n))
+	s.budget.used.Add(s.missing(n))
 	s.held += int64(n)
 }
 
 // Return releases n of the share's bytes.
 func (s *Share) Return(n int) {
+	before := s.counted()
 	s.held -= int64(n)
-	s.budget.release(int64(n))
+	s.budget.release(before - s.counted())
 }
 
 // Close releases all bytes. The share may be used again.

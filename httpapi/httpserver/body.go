@@ -2,7 +2,6 @@ package httpserver
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"io"
 	"net/http"
@@ -41,7 +40,16 @@ type Receiver struct {
 	// Memory accounts for large bodies until their requests are served. Nil means no limit.
 	Memory *budget.Budget
 
+	// Waiting accounts for the large bodies that wait for Memory. Nil means no limit.
+	Waiting Holder
+
 	queue memqueue.Queue
+}
+
+// Holder counts the memory of requests. admission.Limiter implements it.
+type Holder interface {
+	Hold(remote string, bytes int) *apierror.Error
+	Release(remote string, bytes int)
 }
 
 // body is a request body in memory.
@@ -52,7 +60,7 @@ type body struct {
 	retained  bool // RetainBody was called
 
 	share    memqueue.Share
-	rejected bool // the memory budget was exhausted
+	rejected error // why there is no memory for it
 }
 
 // Receive is middleware that reads the whole body before it calls next, which gets it from
@@ -107,10 +115,10 @@ func (rc *Receiver) receive(b *body, w http.ResponseWriter, r *http.Request) err
 	b.announced = int(r.ContentLength)
 	b.text = slices.Grow(b.text, int(min(max(r.ContentLength, 0)+minRead, maxPreallocated)))
 	for total := 0; ; {
-		if rc.Memory != nil && b.becomesLarge() {
+		if bytes := b.memoryToAwait(); bytes > 0 && rc.Memory != nil {
 			queued := time.Now()
 			_ = client.SetReadDeadline(time.Time{})
-			b.admit(r.Context())
+			rc.admit(b, r, bytes)
 			grace += time.Since(queued) // the wait is not the client's fault
 			_ = client.SetReadDeadline(deadline(total))
 		}
@@ -121,8 +129,8 @@ func (rc *Receiver) receive(b *body, w http.ResponseWriter, r *http.Request) err
 			return errTooLarge
 		case errors.Is(err, io.EOF):
 			_ = client.SetReadDeadline(time.Time{})
-			if b.rejected {
-				return budget.ErrExhausted
+			if b.rejected != nil {
+				return b.rejected
 			}
 			b.share.Shrink(2 * cap(b.text))
 			return nil
@@ -130,7 +138,7 @@ func (rc *Receiver) receive(b *body, w http.ResponseWriter, r *http.Request) err
 			return errTooSlow
 		case err != nil:
 			return err
-		case r.ContentLength > int64(limit) || b.rejected:
+		case r.ContentLength > int64(limit) || b.rejected != nil:
 			b.text = b.text[:0] // drain it: a client that is still sending would miss the response
 		}
 		_ = client.SetReadDeadline(deadline(total))
@@ -144,6 +152,9 @@ const (
 	// maxPreallocated caps the buffer that is allocated on the basis of Content-Length. Beyond
 	// that, the buffer grows only as data arrives.
 	maxPreallocated = 16 << 10
+
+	// waitingBytes is about the memory of a request whose body waits, with its connection and without its buffer.
+	waitingBytes = 28 << 10
 
 	// maxAdmitted caps the buffer whose memory a body waits for. It holds a value of the default limit, however
 	// that is encoded. A longer body takes the rest as it arrives, so a stalled client cannot reserve much.
@@ -162,18 +173,39 @@ func (b *body) nextSize() int {
 	return size
 }
 
-// becomesLarge reports whether the next read is the first that needs memory of the budget.
-func (b *body) becomesLarge() bool { return b.share.Held() == 0 && b.nextSize() > maxPooled }
-
-// admit waits for the memory of the whole body. A large body is charged twice its size, because it is copied when
-// the buffer grows and when its parameters are parsed.
-func (b *body) admit(ctx context.Context) {
+// memoryToAwait returns the bytes of the budget that the body must wait for before its next read, or 0. A large body is
+// charged twice its size, because it is copied when the buffer grows and when its parameters are parsed.
+func (b *body) memoryToAwait() int {
+	isSmall := len(b.text) <= maxPreallocated-minRead
+	if isSmall || b.rejected != nil {
+		return 0
+	}
 	size := maxAdmitted / 2
 	if b.announced > 0 {
 		size = min(b.announced+minRead, maxAdmitted)
 	}
-	if !b.share.Admit(ctx, 2*size) {
-		b.reject()
+	if b.nextSize() <= maxPooled { // it waits for the rest once it has sent this much, so an announcement reserves little
+		size = min(size, maxPooled)
+	}
+	if b.share.Held() >= 2*size {
+		return 0
+	}
+	return 2 * size
+}
+
+// admit waits for bytes of the budget, or rejects the body.
+func (rc *Receiver) admit(b *body, r *http.Request, bytes int) {
+	b.share.Close()
+	if rc.Waiting != nil {
+		held := waitingBytes + cap(b.text)
+		if rejected := rc.Waiting.Hold(r.RemoteAddr, held); rejected != nil {
+			b.reject(rejected)
+			return
+		}
+		defer rc.Waiting.Release(r.RemoteAddr, held)
+	}
+	if !b.share.Admit(r.Context(), bytes) {
+		b.reject(budget.ErrExhausted)
 	}
 }
 
@@ -182,18 +214,21 @@ func (b *body) grow() {
 	size := b.nextSize()
 	switch more := 2*size - b.share.Held(); {
 	case size == cap(b.text):
-	case size > maxPooled && more > 0 && !b.share.Take(more):
-		b.reject()
+	case b.share.Held() > 0 && more > 0 && !b.share.Take(more):
+		b.reject(budget.ErrExhausted)
 	default:
 		b.text = append(make([]byte, 0, size), b.text...)
 	}
 }
 
 // reject discards what has arrived.
-func (b *body) reject() {
-	b.rejected = true
+func (b *body) reject(why error) {
+	b.rejected = why
 	b.share.Close()
-	b.text = make([]byte, 0, maxPreallocated)
+	b.text = b.text[:0]
+	if cap(b.text) > maxPooled {
+		b.text = make([]byte, 0, maxPreallocated)
+	}
 }
 
 // readSome appends the result of one Read to the body.
@@ -233,6 +268,9 @@ func (rc *Receiver) explainTooLarge(r *http.Request) *apierror.Error {
 // explain returns the rejection for an error of receive.
 func (rc *Receiver) explain(r *http.Request, received int, err error) *apierror.Error {
 	const undone = "; nothing was done, send the request again"
+	if rejected, ok := errors.AsType[*apierror.Error](err); ok {
+		return rejected
+	}
 	switch {
 	case errors.Is(err, errTooLarge):
 		return rc.explainTooLarge(r)
@@ -265,6 +303,14 @@ func BodyMemory(r *http.Request) int {
 	return 0
 }
 
+// UncountedBody returns the length of a request's body, or 0 if the budget counts it.
+func UncountedBody(r *http.Request) int {
+	if BodyMemory(r) > 0 {
+		return 0
+	}
+	return len(ReceivedBody(r))
+}
+
 // RetainBody is like ReceivedBody, but the bytes stay valid after the handler returns.
 func RetainBody(r *http.Request) []byte {
 	if b, ok := r.Body.(*body); ok {
@@ -286,7 +332,7 @@ func (b *body) Read(p []byte) (int, error) {
 // Close implements io.Closer.
 func (b *body) Close() error { return nil }
 
-// maxPooled is the largest buffer that is reused. Larger ones count against the memory budget.
+// maxPooled is the largest buffer that is reused.
 const maxPooled = 128 << 10
 
 var bodies = sync.Pool{New: func() any { return new(body) }}

@@ -123,7 +123,7 @@ type meteredBody struct {
 }
 
 func (c *meteredBody) Read(p []byte) (int, error) {
-	if used := int(c.memory.Used()); used > 0 && c.sent < maxPooled/2 || used > max(2*maxAdmitted, 8*c.sent) {
+	if used := int(c.memory.Used()); (used > 2*maxPooled && c.sent < maxPooled/2) || used > max(2*maxAdmitted, 8*c.sent) {
 		c.t.Errorf("%d bytes are held when %d have come", used, c.sent)
 	}
 	if c.sent == c.size {

@@ -1,4 +1,4 @@
-// Package memguard decides whether a process has enough memory for another long-lived client.
+// Package memguard decides whether a process has enough memory for another long-lived client, or for a burst of requests.
 //
 // A fixed number of clients would not do. Their cost varies tenfold with the protocol, and they share the heap with
 // caches whose size depends on the data. A measurement alone would not do either, because the live heap is known only
@@ -16,13 +16,16 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// Priority orders requests for memory. When memory runs short, they are rejected in this order. Ordinary requests do not
-// ask, because they are short-lived.
+// Priority orders requests for memory. When memory runs short, they are rejected in this order. Ordinary requests ask
+// only when very many are in flight, because they are short-lived.
 type Priority int
 
 const (
+	// Burst is a request that is in flight beside very many others.
+	Burst Priority = iota
+
 	// NewWaiter is a new watch stream or wait, on any connection.
-	NewWaiter Priority = iota
+	NewWaiter
 
 	// AddedWatch is a watch on an open stream. A rejection would end the other watches of that stream.
 	AddedWatch
@@ -35,8 +38,9 @@ const (
 )
 
 // ceilings is how far each priority may fill the heap, in 32nds of the limit. Waiters stop short of the limit, so that
-// the collector need not run constantly. The step to the next ceiling is a reserve.
-var ceilings = [...]int{NewWaiter: 30, AddedWatch: 32, Connection: 33, Renewal: 34}
+// the collector need not run constantly. The step to the next ceiling is a reserve. Bursts stop earlier, because their
+// requests make garbage, and need more memory as they proceed.
+var ceilings = [...]int{Burst: 16, NewWaiter: 30, AddedWatch: 32, Connection: 33, Renewal: 34}
 
 const (
 	// socketBytes is the kernel's memory for an idle socket, which a cgroup counts too.
@@ -54,13 +58,14 @@ type Guard struct {
 	log     zerolog.Logger // at most a line a minute
 	full    atomic.Bool    // the limit was exceeded at the last Add
 
-	mu      sync.Mutex
-	clients int // the sum of the estimates
-	rest    int // the last measurement, less the estimates at that time; may be negative
-	cycle   uint64
+	mu       sync.Mutex
+	clients  int // the sum of the estimates for long-lived clients
+	requests int // and of those for requests in flight
+	rest     int // the last measurement, less the estimates at that time; may be negative
+	cycle    uint64
 
-	sampledAt      time.Time
-	sampledClients int
+	sampledAt        time.Time
+	sampledEstimates int
 
 	rejections int
 	rejectedAt time.Time
@@ -71,23 +76,28 @@ func New(limit int, measure func() Sample, log zerolog.Logger) *Guard {
 	return &Guard{limit: limit, measure: measure, log: log.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Minute})}
 }
 
-// Admit reports whether bytes are free beside the given number of sockets. The caller then calls Add.
+// Admit reports whether bytes are free beside the given number of sockets. The caller then calls Add, or
+// AddRequests for a Burst.
 func (g *Guard) Admit(p Priority, bytes, sockets int) bool {
 	if g == nil {
 		return true
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.clients+bytes <= g.guaranteed() {
+	if p != Burst && g.clients+bytes <= g.guaranteed() {
 		return true
 	}
 	g.sampleLocked()
-	if g.rest+g.clients+bytes+sockets*socketBytes <= g.limit/32*ceilings[p] {
+	if g.usedLocked()+bytes+sockets*socketBytes <= g.limit/32*ceilings[p] {
 		return true
 	}
 	g.rejections++
 	g.rejectedAt = time.Now()
-	g.log.Warn().Int("rejected", g.rejections).Msg("out of memory for waiting clients; new ones are rejected")
+	if p == Burst {
+		g.log.Warn().Int("rejected", g.rejections).Msg("out of memory for requests in flight; those of the busiest addresses are rejected")
+	} else {
+		g.log.Warn().Int("rejected", g.rejections).Msg("out of memory for waiting clients; new ones are rejected")
+	}
 	return false
 }
 
@@ -100,8 +110,29 @@ func (g *Guard) Add(bytes int) {
 	defer g.mu.Unlock()
 	g.sampleLocked() // first, because a collection that has ended did not see this change
 	g.clients += bytes
-	g.full.Store(g.clients > g.guaranteed() && g.rest+g.clients > g.limit)
+	g.full.Store(g.clients > g.guaranteed() && g.usedLocked() > g.limit)
 }
+
+// AddRequests is Add for requests in flight. They do not use up what is guaranteed to clients.
+func (g *Guard) AddRequests(bytes int) {
+	if g == nil {
+		return
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.sampleLocked()
+	g.requests += bytes
+}
+
+// Limit returns how far the heap may grow. A nil Guard knows of no limit, and returns 0.
+func (g *Guard) Limit() int {
+	if g == nil {
+		return 0
+	}
+	return g.limit
+}
+
+func (g *Guard) usedLocked() int { return g.rest + g.clients + g.requests }
 
 // Free estimates how far the heap may still grow. A nil Guard knows of no free memory.
 func (g *Guard) Free() int {
@@ -111,7 +142,7 @@ func (g *Guard) Free() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.sampleLocked()
-	return max(g.limit-g.rest-g.clients, 0)
+	return max(g.limit-g.usedLocked(), 0)
 }
 
 // guaranteed returns what clients may hold in any case. A compaction or a large response can fill the heap for a
@@ -119,14 +150,15 @@ func (g *Guard) Free() int {
 func (g *Guard) guaranteed() int { return g.limit / 6 }
 
 func (g *Guard) sampleLocked() {
-	drift := g.clients - g.sampledClients
+	estimates := g.clients + g.requests
+	drift := estimates - g.sampledEstimates
 	if max(drift, -drift) < sampleBytes && time.Since(g.sampledAt) < sampleInterval {
 		return
 	}
 	g.sampledAt = time.Now()
-	g.sampledClients = g.clients
+	g.sampledEstimates = estimates
 	if s := g.measure(); s.Cycle != g.cycle {
 		g.cycle = s.Cycle
-		g.rest = s.Bytes - g.clients
+		g.rest = s.Bytes - estimates
 	}
 }

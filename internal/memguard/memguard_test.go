@@ -30,15 +30,15 @@ func TestGuard(t *testing.T) {
 		sockets  int
 		want     int
 	}{
-		{name: "a burst between two collections", measured: 20, want: 160},
+		{name: "a burst between two collections", measured: 20, priority: NewWaiter, want: 160},
 		{name: "the reserve for open streams", priority: AddedWatch, want: 12},
 		{name: "the reserve for connections", priority: Connection, want: 6},
 		{name: "the reserve for renewals", priority: Renewal, want: 6},
-		{name: "clients leave before the next collection", leave: 34, want: 10},
-		{name: "the estimates were too high", measured: 150, leave: 1, want: 31},
-		{name: "a cache has grown", measured: 190, leave: 15, want: 5},
-		{name: "sockets count", leave: 10, sockets: 1024, want: 7},
-		{name: "a full heap still admits a few", measured: 900, leave: 177, want: 32},
+		{name: "clients leave before the next collection", leave: 34, priority: NewWaiter, want: 10},
+		{name: "the estimates were too high", measured: 150, leave: 1, priority: NewWaiter, want: 31},
+		{name: "a cache has grown", measured: 190, leave: 15, priority: NewWaiter, want: 5},
+		{name: "sockets count", leave: 10, sockets: 1024, priority: NewWaiter, want: 7},
+		{name: "a full heap still admits a few", measured: 900, leave: 177, priority: NewWaiter, want: 32},
 	} {
 		if step.measured > 0 {
 			process = Sample{Cycle: process.Cycle + 1, Bytes: step.measured * mib}
@@ -72,5 +72,21 @@ func TestReadRuntimeIgnoresGarbage(t *testing.T) {
 	runtime.GC()
 	if without := ReadRuntime(); without.Cycle == with.Cycle || with.Bytes-without.Bytes < 60*mib {
 		t.Errorf("%+v with 64 MiB, and %+v without", with, without)
+	}
+}
+
+// A burst has no guaranteed part, and takes none of the waiting clients' part.
+func TestBursts(t *testing.T) {
+	g := New(192*mib, func() Sample { return Sample{Cycle: 1, Bytes: 20 * mib} }, zerolog.Nop())
+	admitted := 0
+	for ; admitted < 1000 && g.Admit(Burst, mib, 0); admitted++ {
+		g.AddRequests(mib)
+	}
+	if admitted != 76 {
+		t.Errorf("admitted %d requests, want 76", admitted)
+	}
+	g.AddRequests(900 * mib)
+	if got := fill(g, NewWaiter, 0); got != 32 {
+		t.Errorf("admitted %d waiters, want 32", got)
 	}
 }

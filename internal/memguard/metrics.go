@@ -9,7 +9,7 @@ import (
 
 var (
 	rejectionsDesc = prometheus.NewDesc("witan_memory_rejections_total",
-		"Waiting requests and gRPC connections that were rejected for lack of memory.", nil, nil)
+		"Requests and gRPC connections that were rejected for lack of memory.", nil, nil)
 	rejectionAgeDesc = prometheus.NewDesc("witan_memory_last_rejection_age_seconds",
 		"Time since a client was rejected for lack of memory, or +Inf if none was.", nil, nil)
 )

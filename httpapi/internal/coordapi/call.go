@@ -38,6 +38,10 @@ type call struct {
 	store    coord.Store
 	memory   budget.Share // for the values of a response
 
+	// A read that had to wait for memory is handled again.
+	isRepeated bool
+	position   coord.Position // where the reader of a topic began
+
 	// Set by begin.
 	ctx    context.Context
 	cancel context.CancelCauseFunc // nil unless the request may wait
@@ -64,13 +68,31 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, dir string, handl
 		record.SetKey(store.ParseKey(c.dir))
 		c.ctx = access.WithoutRecord(c.ctx)
 	}
-	if err := handle(c); err != nil {
+	if err := c.run(handle); err != nil {
 		c.reject(err)
 	}
 }
 
+func (c *call) isRead() bool { return c.r.Method == http.MethodGet || c.r.Method == http.MethodHead }
+
+// run calls handle. If the budget refuses the memory of a read, that waits in line, and is handled again.
+func (c *call) run(handle func(*call) error) error {
+	if !c.isRead() {
+		return handle(c)
+	}
+	c.keys.memory = &c.memory
+	return c.memory.Read(c.ctx, func() error {
+		err := handle(c)
+		c.isRepeated = true
+		return err
+	})
+}
+
 // begin returns the first mistake of the request. Otherwise it makes c.ctx end when the client leaves.
 func (c *call) begin() error {
+	if c.isRepeated {
+		return nil
+	}
 	if body := httpserver.ReceivedBody(c.r); len(body) > 0 && !c.bodyRead {
 		c.fail("this request takes no body; its options belong in the query")
 	}
@@ -169,11 +191,16 @@ func (c *call) respond(status int, v any) error {
 	if err != nil {
 		return err
 	}
-	if len(body) > reply.Chunk { // too late to reject, but it counts against the budget
+	switch {
+	case len(body) <= reply.Chunk:
+	case !c.isRead(): // too late to reject, but it counts against the budget
 		c.memory.Force(len(body))
+	case !c.memory.Take(len(body)):
+		c.w.Header().Del("Link")
+		return budget.ErrExhausted
 	}
 	c.setIndex(c.responseIndex())
-	if c.r.Method != http.MethodPost && c.r.Method != http.MethodPut && c.r.Method != http.MethodDelete {
+	if c.isRead() {
 		c.w.Header()["Cache-Control"] = noStore
 	}
 	reply.Document(c.w, status, append(body, '\n'))
@@ -213,16 +240,29 @@ const maxResponseBytes = 4 << 20
 type valueBudget struct {
 	share *budget.Share
 	bytes int
+	taken int // those of them that share holds
 }
 
 func (c *call) valueBudget() *valueBudget { return &valueBudget{share: &c.memory} }
 
 // add returns an error if the member has no memory for the value.
 func (b *valueBudget) add(text string) error {
-	if b.bytes += len(text); b.bytes > reply.Chunk && !b.share.Take(len(text)) {
+	b.bytes += len(text)
+	if b.bytes <= reply.Chunk {
+		return nil
+	}
+	if !b.share.Take(len(text)) {
 		return budget.ErrExhausted
 	}
+	b.taken += len(text)
 	return nil
+}
+
+// release returns the memory of the values before the request ends.
+func (b *valueBudget) release() {
+	if b.taken > 0 {
+		b.share.Return(b.taken)
+	}
 }
 
 func (b *valueBudget) full() bool { return b.bytes >= maxResponseBytes }

@@ -21,6 +21,7 @@ import (
 type keys struct {
 	backend v2api.Backend
 	config  *Config
+	memory  *budget.Share // of a request that only reads, so that it can wait for its pages; otherwise nil
 	index   atomic.Uint64 // of the last read or write; renewals run beside the handler
 	written atomic.Uint64 // the index of the last write that did more than tidy up, or 0
 }
@@ -53,9 +54,13 @@ func (k *keys) Get(ctx context.Context, key string, r coord.Read) (coord.Page, e
 }
 
 func (k *keys) readChildren(tree *store.Tree, r coord.Read, page *coord.Page) error {
-	share := k.config.Memory.Share()
-	defer share.Close()
-	for values := (valueBudget{share: &share}); ; {
+	own := k.config.Memory.Share()
+	values := valueBudget{share: &own}
+	if k.memory != nil {
+		values.share = k.memory
+	}
+	defer values.release()
+	for {
 		e, err := tree.Next()
 		if err != nil || e == nil {
 			return err

@@ -165,6 +165,9 @@ func (p *params) wait() (wait, given bool) {
 
 // until reads wait and timeout. A stream waits without being asked to.
 func (c *call) until() time.Time {
+	if c.isRepeated { // it has had its response once, and now holds the memory for it
+		return coord.NoWait
+	}
 	wait, given := c.wait()
 	if wait && c.r.Method == http.MethodHead {
 		c.fail(`"wait" cannot be used with HEAD`)

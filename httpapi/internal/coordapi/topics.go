@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/coord"
@@ -64,11 +65,13 @@ func readMessages(c *call) error {
 	if err := c.begin(); err != nil {
 		return err
 	}
-	start, err := c.start(name, index, after == "now")
-	if err != nil {
-		return err
+	if !c.isRepeated { // "now" must not move
+		var err error
+		if c.position, err = c.start(name, index, after == "now"); err != nil {
+			return err
+		}
 	}
-	feed := c.topic().Feed(start)
+	feed := c.topic().Feed(c.position)
 	if streams {
 		c.streamMessages(feed, until)
 		return nil
@@ -135,6 +138,7 @@ func (c *call) nextMessages(feed *coord.Feed, limit int, until time.Time, values
 			page.Unverified = true
 			continue
 		}
+		page.Missed, page.Unverified = gone.Count, page.Unverified || gone.AtLeast
 		if err = errors.Join(err, values.add(m.Value), c.ctx.Err()); err != nil {
 			return page, err
 		}
@@ -143,7 +147,7 @@ func (c *call) nextMessages(feed *coord.Feed, limit int, until time.Time, values
 			page.Messages, page.last = append(page.Messages, item{m.Name(), valueOf(m.Value)}), m.Created
 		}
 	}
-	page.Missed, page.Unverified, page.Position = gone.Count, page.Unverified || gone.AtLeast, coord.ID(feed.Position())
+	page.Position = coord.ID(feed.Position())
 	return page, nil
 }
 
@@ -151,24 +155,37 @@ func (c *call) nextMessages(feed *coord.Feed, limit int, until time.Time, values
 func (c *call) streamMessages(feed *coord.Feed, until time.Time) {
 	st := c.startStream(feed.Position())
 	defer st.close()
+	memory := c.server.config.Memory.Share()
+	defer memory.Close()
 	for patience := coord.NoWait; st.err == nil; {
-		page, err := c.nextMessages(feed, 1, patience, c.valueBudget())
+		page, err := st.nextMessage(feed, patience, &memory)
 		if err != nil {
 			return
-		}
-		if page.missed != (missed{}) {
-			st.send("missed", 0, page.missed)
 		}
 		if len(page.Messages) > 0 {
 			st.send("", page.last, page.Messages[0])
 		} else if patience != coord.NoWait || page.Missed > 0 {
 			st.heartbeat(feed.Position())
 		}
-		c.memory.Return(c.memory.Held())
+		memory.Close()
 		if patience = coord.NoWait; feed.Drained() { // it never waits with events that are not flushed
 			if patience = nextHeartbeat(until); !st.flush() || coord.Passed(until) {
 				return
 			}
 		}
 	}
+}
+
+// nextMessage returns a page of at most one message, after it has sent the notice of those that were missed. If it must
+// wait for memory, the message stays in the feed, and is read again.
+func (st *stream) nextMessage(feed *coord.Feed, until time.Time, memory *budget.Share) (page messages, _ error) {
+	err := memory.Read(st.call.ctx, func() (err error) {
+		page, err = st.call.nextMessages(feed, 1, until, &valueBudget{share: memory})
+		until = coord.NoWait
+		if page.missed != (missed{}) {
+			st.send("missed", 0, page.missed)
+		}
+		return err
+	})
+	return page, err
 }

@@ -60,7 +60,7 @@ func (s *Server) serve(_ any, stream grpc.ServerStream) error {
 // admit passes a call to its handler, unless a limit rejects it.
 func (s *Server) admit(c *Call) (err error) {
 	defer s.recoverPanic(c, &err)
-	defer c.share.Close()
+	defer c.releaseRequest()
 	if c.Route.Waits != route.Never {
 		defer context.AfterFunc(s.closing, func() { c.Abort(rpctypes.ErrGRPCStopped) })()
 		defer c.abandonTurnsIfReset()
@@ -78,15 +78,16 @@ func (s *Server) admit(c *Call) (err error) {
 			return apierror.New(apierror.Unavailable, "too many health checks are in flight")
 		}
 	} else {
-		if e := s.config.Limiter.EnterCall(c.Route, c.conn.remote); e != nil {
+		isAlone := c.conn.turns.Streams.Load() == 1
+		if e := s.config.Limiter.EnterCall(c.Route, c.conn.remote, isAlone); e != nil {
 			if e.Disconnect && !c.conn.turns.Relayed.Load() { // a gateway may be sending another client's write
 				c.conn.dismiss()
 			}
 			return e
 		}
-		defer s.config.Limiter.LeaveCall(c.Route, c.conn.remote)
+		defer s.config.Limiter.LeaveCall(c.Route, c.conn.remote, isAlone)
 	}
-	if c.conn.unsent.overdrawn() {
+	if c.Route.Streams && c.conn.unsent.Overdrawn() { // a call with one request waits in receive, which knows its size
 		if err := s.awaitReader(c); err != nil {
 			return err
 		}
@@ -97,8 +98,8 @@ func (s *Server) admit(c *Call) (err error) {
 	return s.config.Handler(c)
 }
 
-// awaitReader holds a new call back until its client has read earlier responses. The client may have sent a window
-// of the request already, so only a limited number of calls can wait.
+// awaitReader holds a new stream back until its client has read earlier responses. The client may have sent a window
+// of requests already, so only a limited number of streams can wait.
 func (s *Server) awaitReader(c *Call) error {
 	defer s.waiting.Add(-1)
 	if s.waiting.Add(1) > memqueue.MaxWaiting(s.config.Memory)/4 {

@@ -32,7 +32,7 @@ func (m *Methods) RegisterService(desc *grpc.ServiceDesc, service any) {
 	for _, method := range desc.Methods {
 		isRange := prefix+method.MethodName == pb.KV_Range_FullMethodName
 		m.handlers[prefix+method.MethodName] = func(c *Call) error {
-			c.unary = budget.Request{Context: c.ctx}
+			c.unary = budget.Request{Context: c.ctx, Connection: &c.conn.unsent}
 			var ctx context.Context = &c.unary
 			if isRange {
 				ctx = v3kv.WithRangeWriter(ctx, (*rangeWriter)(c))

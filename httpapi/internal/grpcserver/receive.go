@@ -30,6 +30,9 @@ const (
 	// smallRequest is the longest message that does not count in the budget.
 	smallRequest = 16 << 10
 
+	// tinyRequest is the longest message that the limiter's estimate for a call includes.
+	tinyRequest = 1 << 10
+
 	// partBytes is about the memory of a decoded compare or operation, which may be two bytes on the wire.
 	partBytes = 128
 )
@@ -89,11 +92,17 @@ func (c *Call) receive(share *memqueue.Share) (mem.BufferSlice, error) {
 	if size > limit {
 		return nil, status.Errorf(codes.ResourceExhausted, "grpc: received message larger than max (%d vs. %d)", size, limit)
 	}
-	if size > smallRequest {
+	isOnly := !c.Route.Streams
+	if isOnly {
+		if err := c.countRequest(size); err != nil {
+			return nil, err
+		}
+	}
+	if mustWait := isOnly && c.conn.unsent.Overdrawn(); mustWait || size > smallRequest {
 		if late != nil {
 			late.Stop()
 		}
-		if err := c.reserve(share, size); err != nil {
+		if err := c.awaitMemoryFor(share, size); err != nil {
 			return nil, err
 		}
 		defer time.AfterFunc(config.BodyGrace+time.Duration(size/minRate)*time.Second, c.abortLate).Stop()
@@ -125,6 +134,42 @@ func (c *Call) explainRead(err error, mayEnd bool) error {
 }
 
 func (s *Server) newShare() memqueue.Share { return s.requests.Share(s.config.Memory) }
+
+// countRequest counts what a call holds of its only request outside the budget: a small one and its copy in a
+// proposal, or the window of a large one that waits.
+func (c *Call) countRequest(size int) error {
+	if size <= tinyRequest {
+		return nil
+	}
+	bytes := min(2*size, streamWindow)
+	if rejected := c.conn.server.config.Limiter.Hold(c.conn.remote, bytes); rejected != nil {
+		return rejected
+	}
+	c.received += bytes
+	return nil
+}
+
+// releaseRequest returns the memory of the call's only request.
+func (c *Call) releaseRequest() {
+	c.share.Close()
+	if c.received > 0 {
+		c.conn.server.config.Limiter.Release(c.conn.remote, c.received)
+	}
+}
+
+// awaitMemoryFor waits until a message of size bytes may be read. The only request of a call first waits for its client
+// to read earlier responses.
+func (c *Call) awaitMemoryFor(share *memqueue.Share, size int) error {
+	if !c.Route.Streams {
+		if err := c.AwaitMemory(); err != nil {
+			return err
+		}
+	}
+	if size <= smallRequest {
+		return nil
+	}
+	return c.reserve(share, size)
+}
 
 // reserve waits for the memory of a request of size bytes, which exists twice while it is decoded.
 func (c *Call) reserve(share *memqueue.Share, size int) error {

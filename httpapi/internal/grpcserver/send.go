@@ -76,8 +76,8 @@ func (c *Call) writeOffIfReset() {
 // AwaitMemory waits while the budget is exhausted and the client has much to read already. That ends
 // soon: a connection that stays stalled is closed.
 func (c *Call) AwaitMemory() error {
-	if unsent := &c.conn.unsent; unsent.overdrawn() {
-		return status.FromContextError(await(c.ctx, func() bool { return !unsent.overdrawn() })).Err()
+	if unsent := &c.conn.unsent; unsent.Overdrawn() {
+		return status.FromContextError(await(c.ctx, func() bool { return !unsent.Overdrawn() })).Err()
 	}
 	return nil
 }

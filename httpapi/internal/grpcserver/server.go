@@ -183,7 +183,7 @@ func (s *Server) take(nc net.Conn, read []byte, piped bool) {
 		s.grpc = server
 		s.running.Go(func() { _ = server.Serve(s.handoff) }) // this listener fails only when it is closed
 	}
-	release, ok := s.config.Limiter.OpenConnection()
+	release, ok := s.config.Limiter.OpenConnection(nc.RemoteAddr().String())
 	if !ok {
 		s.mu.Unlock()
 		_ = nc.Close() // the client backs off, and uses its other endpoints

@@ -96,9 +96,9 @@ func (u *unsent) add(n int, paced bool) {
 	}
 }
 
-// overdrawn reports whether the connection must get no more responses for now: it has much to read, and
+// Overdrawn reports whether the connection must get no more responses for now: it has much to read, and
 // the budget rejects new requests.
-func (u *unsent) overdrawn() bool {
+func (u *unsent) Overdrawn() bool {
 	b := u.conn.server.config.Memory
 	return u.bytes.Load() > allowance && b.Used() > b.Limit()-b.Limit()/4
 }

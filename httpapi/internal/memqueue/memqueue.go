@@ -1,11 +1,12 @@
 // Package memqueue makes large requests wait for their memory, in the order of their arrival. The server does not
 // read a request while it waits, so flow control holds its client back. Most clients would not repeat a rejected write.
+//
+// Large responses wait in a line of their own. See budget.Share.Read.
 package memqueue
 
 import (
 	"cmp"
 	"context"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -16,18 +17,17 @@ const (
 	// Window is about how much of a waiting request the server has received. The budget does not count it.
 	Window = 64 << 10
 
-	// minWaiting is how many requests may wait, however small the budget is.
+	// minWaiting is the least result of MaxWaiting, however small the budget is.
 	minWaiting = 256
 
-	// patience is how long the queue may stand still before its requests are rejected.
-	patience = 10 * time.Second
-
-	// pollInterval is how often the first request looks for memory. budget.Share.Wait does not suit, because it
-	// takes the quarter that is reserved for responses.
-	pollInterval = time.Millisecond
+	// A request that needs up to maxOvertaking bytes waits neither for slow uploads nor for slow readers, as long as
+	// all those that have overtaken the line hold no more than 1/overtakingDivisor of the budget.
+	maxOvertaking     = 4 * Window
+	overtakingDivisor = 16
 )
 
-// MaxWaiting returns how many requests may wait for b. Their windows together take as much as b itself.
+// MaxWaiting returns how many requests may wait for b if nothing counts their memory. Their windows together take as
+// much as b itself.
 func MaxWaiting(b *budget.Budget) int64 { return max(b.Limit()/Window, minWaiting) }
 
 // Queue admits requests to a part of a budget, so that a burst of writes leaves memory for reads. The zero Queue
@@ -36,12 +36,11 @@ type Queue struct {
 	// Divisor limits the admitted requests to 1/Divisor of the budget; 0 means 2. A single request may exceed that.
 	Divisor int64
 
-	admitted atomic.Int64 // bytes
-	waiting  atomic.Int64 // requests
+	// Bounded limits the waiting requests to MaxWaiting. It is for requests that package admission does not count.
+	Bounded bool
 
-	once  sync.Once
-	front chan struct{} // a lock that the first request holds; a channel serves its senders in order
-	moved time.Time     // when a waiting request was last admitted; guarded by front
+	line                 budget.Line
+	admitted, overtaking atomic.Int64 // bytes
 }
 
 // Share is a share of a budget that can wait in a Queue.
@@ -49,7 +48,8 @@ type Share struct {
 	budget.Share
 	budget   *budget.Budget
 	queue    *Queue
-	admitted int64 // its part of queue.admitted
+	counter  *atomic.Int64 // one of the queue's
+	admitted int64         // its part of counter
 }
 
 // Share returns an empty share of b. All shares of a queue must have the same budget.
@@ -59,30 +59,16 @@ func (q *Queue) Share(b *budget.Budget) Share { return Share{Share: b.Share(), b
 // or if ctx ends. The share must be empty: requests that held memory while they waited could block each other.
 func (s *Share) Admit(ctx context.Context, n int) bool {
 	q := s.queue
-	// A request that fits into a window has arrived already, so it overtakes the larger requests.
-	if n <= 2*Window && s.Take(n) || q.waiting.Load() == 0 && s.tryAdmit(n) {
+	inTurn := func(time.Duration) bool { return s.tryAdmit(n) }
+	switch {
+	case q.line.Len() == 0 && inTurn(0):
 		return true
-	}
-	defer q.waiting.Add(-1)
-	if q.waiting.Add(1) > MaxWaiting(s.budget) {
+	case n <= maxOvertaking && s.tryOvertake(n):
+		return true
+	case q.Bounded && int64(q.line.Len()) >= MaxWaiting(s.budget):
 		return false
 	}
-	arrived := time.Now()
-	q.once.Do(func() { q.front = make(chan struct{}, 1) })
-	select {
-	case q.front <- struct{}{}:
-		defer func() { <-q.front }()
-	case <-ctx.Done():
-		return false
-	}
-	for !s.tryAdmit(n) {
-		if ctx.Err() != nil || min(time.Since(arrived), time.Since(q.moved)) >= patience {
-			return false
-		}
-		time.Sleep(pollInterval)
-	}
-	q.moved = time.Now()
-	return true
+	return q.line.Wait(ctx, inTurn)
 }
 
 func (s *Share) tryAdmit(n int) bool {
@@ -91,7 +77,18 @@ func (s *Share) tryAdmit(n int) bool {
 		q.admitted.Add(-bytes)
 		return false
 	}
-	s.admitted = bytes
+	s.counter, s.admitted = &q.admitted, bytes
+	return true
+}
+
+func (s *Share) tryOvertake(n int) bool {
+	q, bytes := s.queue, int64(n)
+	if q.overtaking.Add(bytes) > s.budget.Limit()/overtakingDivisor {
+		q.overtaking.Add(-bytes)
+		return false
+	}
+	s.Force(n)
+	s.counter, s.admitted = &q.overtaking, bytes
 	return true
 }
 
@@ -102,7 +99,7 @@ func (s *Share) Shrink(n int) {
 	}
 	if extra := s.admitted - int64(n); extra > 0 {
 		s.admitted -= extra
-		s.queue.admitted.Add(-extra)
+		s.counter.Add(-extra)
 	}
 }
 

@@ -26,7 +26,7 @@ func TestRequestsWaitInOrderWhileTheQueueMoves(t *testing.T) {
 				if !s.Admit(t.Context(), 2<<20) || admitted.Add(1) != i+1 {
 					t.Errorf("request %d is rejected or out of order", i)
 				}
-				time.Sleep(patience / 2)
+				time.Sleep(budget.Patience / 2)
 			})
 			synctest.Wait()
 		}
@@ -36,7 +36,7 @@ func TestRequestsWaitInOrderWhileTheQueueMoves(t *testing.T) {
 		}
 		small.Close()
 		requests.Wait()
-		if b.Used() != 0 || q.admitted.Load() != 0 {
+		if b.Used() != 0 || q.admitted.Load() != 0 || q.overtaking.Load() != 0 {
 			t.Errorf("%d bytes are still used, and %d admitted", b.Used(), q.admitted.Load())
 		}
 	})
@@ -44,7 +44,7 @@ func TestRequestsWaitInOrderWhileTheQueueMoves(t *testing.T) {
 
 func TestRejections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var q Queue
+		q := Queue{Bounded: true}
 		b := budget.New(1 << 20)
 		if only := q.Share(b); !only.Admit(t.Context(), 2<<20) {
 			t.Fatal("the only request may not exceed the budget")
@@ -57,7 +57,7 @@ func TestRejections(t *testing.T) {
 		}
 		var requests sync.WaitGroup
 		for range minWaiting - 1 {
-			requests.Go(func() { expectRejection(t.Context(), patience) })
+			requests.Go(func() { expectRejection(t.Context(), budget.Patience) })
 		}
 		synctest.Wait()
 		leaves, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -65,6 +65,26 @@ func TestRejections(t *testing.T) {
 		requests.Go(func() { expectRejection(leaves, time.Second) })
 		synctest.Wait()
 		expectRejection(t.Context(), 0) // the queue is full
+		requests.Wait()
+	})
+}
+
+// Requests that are small enough to overtake must not fill the budget either.
+func TestBurstOfAnyLengthIsAdmitted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var q Queue
+		b := budget.New(4 << 20)
+		var requests sync.WaitGroup
+		for range 4 * minWaiting {
+			requests.Go(func() {
+				s := q.Share(b)
+				defer s.Close()
+				if !s.Admit(t.Context(), Window) || b.Used() > b.Limit()/2+b.Limit()/overtakingDivisor {
+					t.Errorf("%d bytes are held, and %d used", s.Held(), b.Used())
+				}
+				time.Sleep(time.Second)
+			})
+		}
 		requests.Wait()
 	})
 }

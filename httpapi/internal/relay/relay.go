@@ -67,7 +67,7 @@ type Relay struct {
 // New returns a Relay, which the caller must close. It makes c.HTTP1, which must not serve yet, hand
 // over the calls that it gets.
 func New(c Config) *Relay {
-	rl := &Relay{config: c, uploads: memqueue.Queue{Divisor: 16}, taken: clientconn.NewListener(), pipes: clientconn.NewListener()}
+	rl := &Relay{config: c, uploads: memqueue.Queue{Divisor: 16, Bounded: true}, taken: clientconn.NewListener(), pipes: clientconn.NewListener()}
 	http2 := new(http.Protocols)
 	http2.SetUnencryptedHTTP2(true) // TLS, if any, lies below
 	rl.http2 = &http.Server{

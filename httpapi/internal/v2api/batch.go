@@ -3,7 +3,6 @@ package v2api
 import (
 	"net/http"
 
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
@@ -36,13 +35,15 @@ func (s *Server) serveBatch(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	// The size of the response is known only after the batch is applied, when it is too late to
-	// reject. So reject now if the memory budget is already exhausted.
+	// reject. So wait now if the memory budget is already exhausted.
 	share := s.config.Memory.ShareBeside(httpserver.BodyMemory(r))
 	defer share.Close()
-	if !share.Take(reply.Chunk) {
-		return budget.ErrExhausted
-	}
 	defer clientconn.CancelOnDisconnect(r)()
+	if !share.Take(reply.Chunk) { // this can use the part that reads leave free
+		if err := share.Await(r.Context(), reply.Chunk); err != nil {
+			return err
+		}
+	}
 	result, err := s.backend.Do(r.Context(), cmd, seen)
 	if err != nil {
 		return err

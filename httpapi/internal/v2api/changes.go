@@ -38,10 +38,15 @@ func (s *Server) serveChanges(w http.ResponseWriter, r *http.Request) error {
 	}
 	share := s.config.Memory.Share()
 	defer share.Close()
+	defer clientconn.CancelOnDisconnect(r)()
+	return share.Read(r.Context(), func() error { return s.writeChanges(w, r, read, format, &share) })
+}
+
+// writeChanges makes one attempt at the response.
+func (s *Server) writeChanges(w http.ResponseWriter, r *http.Request, read cluster.Read, format undoapi.Format, share *budget.Share) error {
 	if !share.Take(streamBytes) {
 		return budget.ErrExhausted
 	}
-	defer clientconn.CancelOnDisconnect(r)()
 	stale := !r.URL.Query().Has("quorum") && !s.catchUp(r.Context(), read.Key)
 	result, err := s.backend.Get(r.Context(), read)
 	if err != nil {
@@ -55,7 +60,9 @@ func (s *Server) serveChanges(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	share.Force(len(body))
+	if !share.Take(len(body)) {
+		return budget.ErrExhausted
+	}
 	if next := result.Changes.Next; next != 0 {
 		query, after := r.URL.Query(), strconv.FormatUint(next, 10)
 		query.Set("after", after)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/internal/apierror"
@@ -41,36 +42,32 @@ func (s *Server) handleEvents(w http.ResponseWriter, r *http.Request) {
 	if wait {
 		observe.SetMethod(w, observe.Watch)
 	}
-	sub, err := s.subscribe(r, req, &o)
+	err := s.respondWithEvents(r, req, &o, func(sub *subscription, share *budget.Share) error {
+		// Without a quorum the wait fails. The page then ends at a lower index, which it reports.
+		_ = s.backend.WaitIndex(r.Context(), req.Key, sub.result.Index, eventsIndexWait)
+		return writeEvents(w, r, sub, wait, &o, share)
+	})
 	if err != nil {
-		s.writeError(w, r, err)
-		return
-	}
-	defer sub.close()
-	// Without a quorum the wait fails. The page then ends at a lower index, which it reports.
-	_ = s.backend.WaitIndex(r.Context(), req.Key, sub.result.Index, eventsIndexWait)
-	if err := s.writeEvents(w, r, sub, wait, &o); err != nil {
 		s.writeError(w, r, err)
 	}
 }
 
 // writeEvents responds with one page of the available events. If wait is set, it waits
 // for at least one. A page that is cut short may end inside a batch, and says "more".
-func (s *Server) writeEvents(w http.ResponseWriter, r *http.Request, sub *subscription, wait bool, o *readOptions) error {
+func writeEvents(w http.ResponseWriter, r *http.Request, sub *subscription, wait bool, o *readOptions, share *budget.Share) error {
 	e, err := sub.poll()
 	if wait && e == nil && err == nil {
 		e, err = sub.next(nil)
 	}
-	buf, share, charged := takeBuffer(), s.config.Memory.Share(), 0
+	buf, charged := takeBuffer(), 0
 	defer buf.release()
-	defer share.Close()
 	for count := 0; e != nil && count < cmp.Or(o.limit, defaultLimit) && len(buf.b) < o.pageBytes(); count++ {
 		if count > 0 {
 			buf.b = append(buf.b, ',')
 		}
 		buf.b = appendEventAs(buf.b, e, o.base64)
 		buf.b = buf.b[:len(buf.b)-len(newline)]
-		if err := buf.charge(&share, &charged); err != nil {
+		if err := buf.charge(share, &charged); err != nil {
 			return err
 		}
 		e, err = sub.pollSettled()

@@ -44,24 +44,33 @@ func (s *Server) serveHistory(w http.ResponseWriter, r *http.Request) error {
 	}
 	share := s.config.Memory.Share()
 	defer share.Close()
+	defer clientconn.CancelOnDisconnect(r)()
+	return share.Read(r.Context(), func() error { return s.writeHistory(w, r, read, &o, &share) })
+}
+
+// writeHistory makes one attempt at the response.
+func (s *Server) writeHistory(w http.ResponseWriter, r *http.Request, read cluster.Read, o *readOptions, share *budget.Share) error {
 	if !share.Take(streamBytes) {
 		return budget.ErrExhausted
 	}
-	defer clientconn.CancelOnDisconnect(r)()
 	result, err := s.backend.Get(r.Context(), read)
 	if err != nil {
 		return err
 	}
 	page := result.History
+	size := 0
 	for _, revision := range page.Revisions {
-		share.Force(eventSizeHint(revision.Event))
+		size += eventSizeHint(revision.Event)
+	}
+	if !share.Take(size) {
+		return budget.ErrExhausted
 	}
 	w.Header().Set("X-Witan-Since", strconv.FormatUint(page.Since, 10))
 	if page.SinceTime != 0 {
 		w.Header().Set("X-Witan-Since-Time", time.UnixMilli(page.SinceTime).UTC().Format(time.RFC3339Nano))
 	}
 	if page.Next != 0 {
-		linkOlder(w.Header(), r, key, page.Next, &o)
+		linkOlder(w.Header(), r, read.Key, page.Next, o)
 	}
 	s.writeEventList(w, r, result, "", len(page.Revisions), func(b []byte, i int) []byte {
 		return appendOpenRevision(b, page.Revisions[i], o.base64)

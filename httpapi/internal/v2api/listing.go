@@ -66,36 +66,40 @@ type openNode struct {
 	hasChildren       bool // its "nodes" array has begun
 }
 
-// newListing returns a listing of a. The caller closes it.
-func (s *Server) newListing(w http.ResponseWriter, r *http.Request, a cluster.Answer, o *readOptions) listing {
-	return listing{server: s, w: w, r: r, result: a, options: *o, buf: takeBuffer(), share: s.config.Memory.Share()}
-}
-
-// list responds with a directory and its contents, or with a value of any length.
-func (s *Server) list(w http.ResponseWriter, r *http.Request, a cluster.Answer, o *readOptions) {
-	l := s.newListing(w, r, a, o)
-	defer l.close()
-	switch err := l.write(); {
+// serve responds through attempt, which sets l.result and writes the response. If the budget refuses its memory, the
+// request waits in line without anything that it has read, and then makes another attempt.
+func (l *listing) serve(attempt func() error) {
+	l.share = l.server.config.Memory.Share()
+	defer l.share.Close()
+	err := l.share.Read(l.r.Context(), func() error {
+		defer l.reset()
+		return attempt()
+	})
+	switch {
 	case err == nil, errors.Is(err, errHeadDone):
 	case !l.streaming:
-		s.writeError(w, r, err)
+		l.server.writeError(l.w, l.r, err)
 	default:
-		if r.Context().Err() == nil {
-			s.config.Logger.Warn().Err(err).Str("path", r.URL.Path).Uint64("index", a.Index).Msg("a response was aborted")
+		if l.r.Context().Err() == nil {
+			l.server.config.Logger.Warn().Err(err).Str("path", l.r.URL.Path).Uint64("index", l.result.Index).Msg("a response was aborted")
 		}
 		panic(http.ErrAbortHandler) // a normal end would look like a complete response
 	}
 }
 
-func (l *listing) close() {
+// reset releases what an attempt holds, apart from its share.
+func (l *listing) reset() {
 	l.releaseSlot()
-	l.share.Close()
-	l.buf.release()
+	if l.buf != nil {
+		l.buf.release()
+	}
 	closeTree(l.result)
+	*l = listing{server: l.server, w: l.w, r: l.r, options: l.options, share: l.share, streaming: l.streaming, result: cluster.Answer{Index: l.result.Index}}
 }
 
-// write encodes and sends the response.
+// write responds with a directory and its contents, or with a value of any length.
 func (l *listing) write() error {
+	l.buf = takeBuffer()
 	if l.options.count {
 		return l.writeCount()
 	}

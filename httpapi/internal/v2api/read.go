@@ -23,26 +23,32 @@ const maxIndexWait = time.Minute
 
 // read serves a GET or HEAD of a key, in the form that its options and its size call for.
 func (s *Server) read(w http.ResponseWriter, r *http.Request, key store.Key, p *params) {
-	result, err := s.get(w, r, key, p)
-	if err != nil {
-		s.writeError(w, r, err)
-		return
+	l := listing{server: s, w: w, r: r, options: p.read}
+	l.serve(func() error { return l.read(key, p) })
+}
+
+// read makes one attempt at the response.
+func (l *listing) read(key store.Key, p *params) (err error) {
+	w, r := l.w, l.r
+	if l.result, err = l.server.get(w, r, key, p); err != nil {
+		return err
 	}
-	node := result.Event.Node
+	node := l.result.Event.Node
 	countsDown := node.HasTTL && !node.Dir && !p.read.raw
 	if countsDown {
 		w.Header()["Cache-Control"] = noStore
 	}
 	switch {
 	case p.read.raw:
-		s.readRaw(w, r, result)
+		return l.writeRaw()
 	case !p.read.count && !countsDown && isNotModified(r, node):
-		writeEmpty(w, http.StatusNotModified, result)
-	case result.Tree != nil || len(node.Value) > longValue || p.read != readOptions{base64: p.read.base64, maxStale: p.read.maxStale}:
-		s.list(w, r, result, &p.read)
+		writeEmpty(w, http.StatusNotModified, l.result)
+	case l.result.Tree != nil || len(node.Value) > longValue || p.read != readOptions{base64: p.read.base64, maxStale: p.read.maxStale}:
+		return l.write()
 	default:
-		writeNode(w, r, result, p.read.base64)
+		writeNode(w, r, l.result, p.read.base64)
 	}
+	return nil
 }
 
 // writeNode responds to a plain read of a short value.

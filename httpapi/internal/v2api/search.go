@@ -25,16 +25,13 @@ func (s *Server) handleSearch(w http.ResponseWriter, r *http.Request) {
 		s.writeError(w, r, f.err)
 		return
 	}
-	result, err := s.get(w, r, prefix, &p)
-	if err != nil {
-		s.writeError(w, r, err)
-		return
-	}
-	l := s.newListing(w, r, result, &p.read)
-	defer l.close()
-	if err := l.writeMatches(&query); err != nil {
-		s.writeError(w, r, err)
-	}
+	l := listing{server: s, w: w, r: r, options: p.read}
+	l.serve(func() (err error) {
+		if l.result, err = s.get(w, r, prefix, &p); err != nil {
+			return err
+		}
+		return l.writeMatches(&query)
+	})
 }
 
 func (f *form) searchQuery() search.Query {
@@ -62,6 +59,7 @@ func matches(q *search.Query, tree *store.Tree, e *store.Entry) (bool, error) {
 
 // writeMatches responds with a flat list of the nodes that match.
 func (l *listing) writeMatches(q *search.Query) error {
+	l.buf = takeBuffer()
 	if err := l.selectDirectory(); err != nil {
 		return err
 	}

@@ -2,12 +2,14 @@ package v2api
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"slices"
 	"time"
 
+	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/internal/apierror"
@@ -23,6 +25,15 @@ var newline = []byte("\n")
 // watchWithOptions serves a watch that uses more than v2's parameters.
 func (s *Server) watchWithOptions(w http.ResponseWriter, r *http.Request, key store.Key, p *params) {
 	req := watch.Request{Key: key, Recursive: p.recursive, Stream: p.stream || p.read.eventStream, From: p.waitIndex}
+	if isLongPoll := !req.Stream && (p.read.timeout > 0 || p.read.maxStale > 0); isLongPoll {
+		err := s.respondWithEvents(r, req, &p.read, func(sub *subscription, share *budget.Share) error {
+			return awaitEvent(w, r, sub, p.read.base64, share)
+		})
+		if err != nil {
+			s.writeError(w, r, err)
+		}
+		return
+	}
 	sub, err := s.subscribe(r, req, &p.read)
 	switch {
 	case err != nil && p.read.eventStream:
@@ -33,17 +44,13 @@ func (s *Server) watchWithOptions(w http.ResponseWriter, r *http.Request, key st
 		return
 	}
 	defer sub.close()
-	if req.Stream || p.read.timeout == 0 && p.read.maxStale == 0 {
-		st := stream{server: s, w: w, sub: sub, options: p.read}
-		st.serve()
-	} else if err := s.awaitEvent(w, r, sub, p.read.base64); err != nil {
-		s.writeError(w, r, err)
-	}
+	st := stream{server: s, ctx: r.Context(), w: w, sub: sub, options: p.read}
+	st.serve()
 }
 
 // awaitEvent serves a long poll with a timeout or maxStale. The status depends on the outcome, so the
 // header is not sent in advance.
-func (s *Server) awaitEvent(w http.ResponseWriter, r *http.Request, sub *subscription, base64 bool) error {
+func awaitEvent(w http.ResponseWriter, r *http.Request, sub *subscription, base64 bool, share *budget.Share) error {
 	e, err := sub.next(nil)
 	if errors.Is(err, watch.ErrEnded) {
 		sub.result.Index = sub.position()
@@ -53,9 +60,12 @@ func (s *Server) awaitEvent(w http.ResponseWriter, r *http.Request, sub *subscri
 	if err != nil {
 		return err
 	}
-	share := s.config.Memory.Share()
-	defer share.Close()
-	line, err := encodeWatched(e, base64, &share)
+	line, err := encodeWatched(e, base64, func(bytes int) error {
+		if !share.Take(bytes) {
+			return budget.ErrExhausted
+		}
+		return nil
+	})
 	if err == nil {
 		writeResponse(w, r, http.StatusOK, sub.result, line)
 	}
@@ -78,6 +88,7 @@ func (s *Server) rejectEventStream(w http.ResponseWriter, r *http.Request, err e
 // stream sends events as they happen, as lines of JSON or as server-sent events.
 type stream struct {
 	server  *Server
+	ctx     context.Context
 	w       http.ResponseWriter
 	sub     *subscription
 	options readOptions
@@ -158,7 +169,8 @@ func (st *stream) sendEvent(e *store.Event) {
 	share := st.server.config.Memory.Share()
 	defer share.Close()
 	var line []byte
-	if line, st.err = encodeWatched(e, st.options.base64, &share); st.options.eventStream {
+	line, st.err = encodeWatched(e, st.options.base64, func(bytes int) error { return share.Await(st.ctx, bytes) })
+	if st.options.eventStream {
 		st.write(fmt.Appendf(nil, "id: %d\nevent: %s\ndata: ", e.Index, e.Action), line, newline)
 	} else {
 		st.write(line)

@@ -1,6 +1,7 @@
 package v2api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -18,14 +19,14 @@ import (
 // subscription is a watch that its handler serves, because it needs timers or
 // its own encoding. Plain v2 watches are served by package longpoll, at less cost.
 type subscription struct {
-	watcher  *watch.Watcher
-	result   cluster.Answer // the positions when the watch began
-	wake     chan struct{}
-	last     uint64    // index of the last event returned
-	deadline time.Time // when the client's timeout is over; zero without one
-	done     <-chan struct{}
-	cancel   context.CancelFunc
-	request  *http.Request // nil once OnDisconnect was called
+	watcher     *watch.Watcher
+	result      cluster.Answer // the positions when the watch began
+	wake        chan struct{}
+	first, last uint64    // indexes of the events that were returned
+	deadline    time.Time // when the client's timeout is over; zero without one
+	done        <-chan struct{}
+	cancel      context.CancelFunc
+	request     *http.Request // nil once OnDisconnect was called
 
 	// With maxStale, the watch fails when the member's copy is older.
 	requireFresh func() (recheck time.Time, _ error) // nil without
@@ -57,6 +58,23 @@ func (s *Server) subscribe(r *http.Request, req watch.Request, o *readOptions) (
 	return sub, nil
 }
 
+// respondWithEvents starts a watch, and passes it to respond, which sends one response. If the budget refuses the memory
+// for that, the request waits in line without the watch. It then watches again, from the first event that it had found.
+func (s *Server) respondWithEvents(r *http.Request, req watch.Request, o *readOptions, respond func(*subscription, *budget.Share) error) error {
+	share := s.config.Memory.Share()
+	defer share.Close()
+	return share.Read(r.Context(), func() error {
+		sub, err := s.subscribe(r, req, o)
+		if err != nil {
+			return err
+		}
+		defer sub.close()
+		err = respond(sub, &share)
+		req.From = cmp.Or(sub.first, req.From)
+		return err
+	})
+}
+
 func (sub *subscription) close() {
 	sub.cancel()
 	sub.watcher.Close()
@@ -84,6 +102,7 @@ func (sub *subscription) poll() (*store.Event, error) {
 		}
 		e, err := sub.watcher.Poll(sub)
 		if e != nil {
+			sub.first = cmp.Or(sub.first, e.Index)
 			sub.last = e.Index
 		}
 		if e != nil || err != nil {
@@ -154,16 +173,22 @@ func (sub *subscription) next(idle <-chan time.Time) (*store.Event, error) {
 // position returns the index up to which all events were returned.
 func (sub *subscription) position() uint64 { return max(sub.last, sub.watcher.Position()) }
 
-// encodeWatched returns an event as a line of JSON. A large one is charged to share.
-func encodeWatched(e *store.Event, base64 bool, share *budget.Share) ([]byte, error) {
-	var line []byte
+// encodeWatched returns an event as a line of JSON. For a large one it calls reserve: before it makes a copy for this
+// watch, or once it has the encoding that all watches share.
+func encodeWatched(e *store.Event, base64 bool, reserve func(bytes int) error) ([]byte, error) {
 	if base64 {
-		line = appendEventAs(nil, e, true)
-	} else {
-		line = e.Encoded(EncodeEvent)
+		if size := eventSizeHint(e) / 3 * 4; size > reply.Chunk {
+			if err := reserve(size); err != nil {
+				return nil, err
+			}
+		}
+		return appendEventAs(nil, e, true), nil
 	}
-	if len(line) > reply.Chunk && !share.Take(len(line)) {
-		return nil, budget.ErrExhausted
+	line := e.Encoded(EncodeEvent)
+	if len(line) > reply.Chunk {
+		if err := reserve(len(line)); err != nil {
+			return nil, err
+		}
 	}
 	return line, nil
 }

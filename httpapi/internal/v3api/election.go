@@ -81,7 +81,9 @@ func (s electionService) Leader(ctx context.Context, r *v3electionpb.LeaderReque
 	if err != nil {
 		return nil, err
 	}
-	first, err := q.space.Range(ctx, q.head(false), s.Reserve(ctx))
+	first, err := read(ctx, s.Services, v3electionpb.Election_Leader_FullMethodName, r, func(memory *reservation) (*pb.RangeResponse, error) {
+		return q.space.Range(ctx, q.head(false), memory.grow)
+	})
 	if err != nil {
 		return nil, queueError(err)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/witan-kv/witan/internal/keyrange"
 	"github.com/witan-kv/witan/internal/v3kv"
+	"github.com/witan-kv/witan/store/flat"
 )
 
 // kvService is etcd's service KV.
@@ -20,12 +21,14 @@ func (s kvService) Range(ctx context.Context, r *pb.RangeRequest) (*pb.RangeResp
 	if err != nil {
 		return nil, err
 	}
-	if len(r.RangeEnd) > 0 && !keyrange.Sorts(r) && s.config.Memory != nil {
+	if len(r.RangeEnd) > 0 && !keyrange.Sorts(r) {
 		if w := v3kv.RangeWriterOf(ctx); w != nil {
 			return s.rangeOrParts(ctx, space, r, w)
 		}
 	}
-	resp, err := space.Range(ctx, r, s.Reserve(ctx))
+	resp, err := read(ctx, s.Services, pb.KV_Range_FullMethodName, r, func(memory *reservation) (*pb.RangeResponse, error) {
+		return space.Range(ctx, r, memory.grow)
+	})
 	if err == nil && r.CountOnly {
 		err = s.answerTimes(ctx, r)
 	}
@@ -39,8 +42,10 @@ func (s kvService) RangeStream(r *pb.RangeRequest, stream pb.KV_RangeStreamServe
 		return err
 	}
 	ctx := stream.Context()
+	memory := s.newReservation(ctx)
+	defer memory.share.Close()
 	return space.RangeStream(ctx, r, func(chunk *pb.RangeResponse) error {
-		return s.withChunkMemory(ctx, chunk.Kvs, func() error { return stream.Send(&pb.RangeStreamResponse{RangeResponse: chunk}) })
+		return memory.withChunk(chunk.Kvs, func() error { return stream.Send(&pb.RangeStreamResponse{RangeResponse: chunk}) })
 	})
 }
 
@@ -57,7 +62,9 @@ func (s kvService) DeleteRange(ctx context.Context, r *pb.DeleteRangeRequest) (*
 	if err != nil {
 		return nil, err
 	}
-	return space.DeleteRange(ctx, r, s.Reserve(ctx))
+	memory := s.newReservation(ctx)
+	defer memory.keepUntilSent()
+	return space.DeleteRange(ctx, r, memory.grow)
 }
 
 func (s kvService) Txn(ctx context.Context, r *pb.TxnRequest) (*pb.TxnResponse, error) {
@@ -65,7 +72,14 @@ func (s kvService) Txn(ctx context.Context, r *pb.TxnRequest) (*pb.TxnResponse, 
 	if err != nil {
 		return nil, err
 	}
-	return space.Txn(ctx, r, s.Reserve(ctx))
+	if readOnly, _ := flat.ReadOnly(r); readOnly {
+		return read(ctx, s.Services, pb.KV_Txn_FullMethodName, r, func(memory *reservation) (*pb.TxnResponse, error) {
+			return space.Txn(ctx, r, memory.grow)
+		})
+	}
+	memory := s.newReservation(ctx)
+	defer memory.keepUntilSent()
+	return space.Txn(ctx, r, memory.grow)
 }
 
 func (s kvService) Compact(ctx context.Context, r *pb.CompactionRequest) (*pb.CompactionResponse, error) {

@@ -2,69 +2,100 @@ package v3api
 
 import (
 	"context"
-	"sync"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/httpapi/budget"
-	"github.com/witan-kv/witan/internal/v3kv"
+	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
-// smallResponse is the size in bytes up to which a response is not counted in the memory budget. It is
-// also the step in which a larger one reserves.
-const smallResponse = 64 << 10
+const (
+	// smallResponse is the size in bytes up to which a response is not counted in the memory budget. It is
+	// also the step in which a larger one reserves.
+	smallResponse = 64 << 10
+
+	// tinyResponse replaces smallResponse for a client that has a backlog. One connection can have thousands of reads
+	// in flight, and their small responses would add up without a bound.
+	tinyResponse = 4 << 10
+)
 
 // errResponseTooLarge is not Unavailable, since clients would ask again in vain.
 var errResponseTooLarge = status.Error(codes.ResourceExhausted, "etcdserver: the response would take more than a quarter of --memory-limit: "+
 	"ask with a limit, or in key order and outside a transaction, which works at any size")
 
-// Reserve returns the limit for the response to one call. What it takes from the memory budget is held
-// until ctx ends, which it must when the response is sent. Its error is budget.ErrExhausted, ctx's, or a
-// status for a response above Config.MaxResponseBytes.
-func (s *Services) Reserve(ctx context.Context) v3kv.Reserve {
-	if s.config.Memory == nil {
-		return nil
-	}
-	return (&reservation{ctx: ctx, share: s.config.Memory.ShareOf(ctx), limit: s.config.MaxResponseBytes, beyond: errResponseTooLarge}).grow
-}
-
 // reservation is the memory of one response.
 type reservation struct {
-	ctx        context.Context
-	size, held int   // bytes of the response, and those taken for it
-	limit      int   // of size; 0 means none
-	beyond     error // for a size above limit
-
-	mu    sync.Mutex // guards share, because ctx may end while the response grows
-	share budget.Share
+	ctx    context.Context
+	share  budget.Share
+	size   int   // of the response so far
+	limit  int   // of size; 0 means none
+	beyond error // for a size above limit
+	isRead bool  // a refusal makes the call wait, and not fail
 }
 
+// newReservation returns an empty reservation for the response to the call of ctx. The caller must call keepUntilSent.
+func (s *Services) newReservation(ctx context.Context) *reservation {
+	return &reservation{ctx: ctx, share: s.config.Memory.ShareOf(ctx), limit: s.config.MaxResponseBytes, beyond: errResponseTooLarge}
+}
+
+// grow is a v3kv.Reserve. Its error is budget.ErrExhausted, that of the context, or r.beyond.
 func (r *reservation) grow(bytes int) error {
-	if r.size += bytes; r.limit > 0 && r.size > r.limit {
+	r.size += bytes
+	if r.limit > 0 && r.size > r.limit {
 		return r.beyond
 	}
-	if r.size <= max(r.held, smallResponse) {
+	if r.size <= r.share.Held() || r.isSmall() {
 		return nil
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
 	if err := r.ctx.Err(); err != nil {
 		return err
 	}
-	more := r.size - r.held + smallResponse
-	if !r.share.Take(more) {
+	if !r.share.Take(r.size - r.share.Held() + smallResponse) {
 		return budget.ErrExhausted
 	}
-	if r.held == 0 {
-		context.AfterFunc(r.ctx, r.release)
-	}
-	r.held += more
 	return nil
 }
 
-func (r *reservation) release() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.share.Close()
+func (r *reservation) isSmall() bool {
+	if r.isRead && r.size > tinyResponse && budget.HasBacklog(r.ctx) {
+		return false
+	}
+	return r.size <= smallResponse
+}
+
+// keepUntilSent releases the memory when the call's context ends, which it must when the response is sent.
+func (r *reservation) keepUntilSent() {
+	if r.share.Held() > 0 {
+		context.AfterFunc(r.ctx, r.share.Close)
+	}
+}
+
+// read returns the response that build makes for req, a request of method that changes nothing. If the budget refuses
+// its memory, the call waits in line, and builds it again. The caller may have lost its permission by then.
+func read[R any](ctx context.Context, s *Services, method string, req any, build func(*reservation) (*R, error)) (resp *R, _ error) {
+	r := s.newReservation(ctx)
+	r.isRead = true
+	defer r.keepUntilSent()
+	hasWaited := false
+	err := r.share.Read(ctx, func() (err error) {
+		if hasWaited {
+			if err := s.authorizeAgain(ctx, method, req); err != nil {
+				return err
+			}
+		}
+		hasWaited = true
+		r.size = 0
+		resp, err = build(r)
+		return err
+	})
+	return resp, err
+}
+
+func (s *Services) authorizeAgain(ctx context.Context, method string, req any) error {
+	_, rights, err := s.config.Guard.IdentifyV3(ctx)
+	if err != nil {
+		return err
+	}
+	return s.authorize(ctx, &rights, route.OfCall(method), req)
 }

@@ -2,6 +2,7 @@ package v3json
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"regexp"
 	"strings"
@@ -30,12 +31,12 @@ func tooLarge(size, limit int) error {
 }
 
 // decode reads a request from text, and keeps no reference to text. share gets the memory of a large one.
-func (s *Server) decode(text []byte, m proto.Message, share *budget.Share) error {
+func (s *Server) decode(ctx context.Context, text []byte, m proto.Message, share *budget.Share) error {
 	if len(text) > s.maxText() {
 		return tooLarge(len(text), s.maxText())
 	}
 	if len(text) > reply.Chunk {
-		if err := s.reserve(text, share); err != nil {
+		if err := s.reserve(ctx, text, share); err != nil {
 			return err
 		}
 	}
@@ -51,7 +52,7 @@ func (s *Server) decode(text []byte, m proto.Message, share *budget.Share) error
 }
 
 // reserve takes the memory for decoding text. If waiting could not help, the rejection is final.
-func (s *Server) reserve(text []byte, share *budget.Share) error {
+func (s *Server) reserve(ctx context.Context, text []byte, share *budget.Share) error {
 	need := len(text) + objectBytes*bytes.Count(text, []byte("{"))
 	if share.Take(need) {
 		return nil
@@ -61,7 +62,13 @@ func (s *Server) reserve(text []byte, share *budget.Share) error {
 		return reply.V3(apierror.Newf(apierror.TooLarge,
 			"the request needs up to %d bytes of memory, more than three quarters of --max-buffer-bytes %d; split it", need+4*len(text), limit))
 	}
-	return budget.ErrExhausted
+	// The bodies of a burst leave no room for Take. Waiting cannot deadlock, because they leave the last quarter free.
+	ctx, cancel := context.WithTimeout(ctx, budget.Patience)
+	defer cancel()
+	if share.Wait(ctx, need) != nil {
+		return budget.ErrExhausted
+	}
+	return nil
 }
 
 // unmarshal ignores unknown fields, but rejects an unknown name of an enum's value: a misspelled

@@ -139,7 +139,7 @@ func (s *Server) serveUnary(w http.ResponseWriter, r *http.Request, m *method, w
 	out, call := &parts.out, &budget.Request{Context: ctx}
 	defer out.share.Close()
 	response, err := m.unary(m.service, v3kv.WithRangeWriter(call, parts), func(request any) error {
-		err := s.decode(httpserver.ReceivedBody(r), request.(proto.Message), &share)
+		err := s.decode(ctx, httpserver.ReceivedBody(r), request.(proto.Message), &share)
 		call.Held = httpserver.BodyMemory(r) + share.Held()
 		return err
 	}, s.services.Unary)

@@ -182,7 +182,7 @@ func (st *stream) RecvMsg(m any) error {
 	if err == nil {
 		share := st.server.config.Memory.Share()
 		defer share.Close()
-		return st.server.decode(text, m.(proto.Message), &share)
+		return st.server.decode(st.ctx, text, m.(proto.Message), &share)
 	}
 	if _, bad := errors.AsType[*json.SyntaxError](err); bad || errors.Is(err, io.ErrUnexpectedEOF) {
 		return v3http.Invalid("%s", err)

@@ -38,7 +38,7 @@ func (s *Server) changes(w http.ResponseWriter, r *http.Request) error {
 	defer share.Close()
 	var body []byte
 	var next uint64
-	err := s.withHistory(r, func(ctx context.Context, h *history) error {
+	read := func(ctx context.Context, h *history) error {
 		if !share.Take(pageBytes) {
 			return budget.ErrExhausted
 		}
@@ -48,7 +48,8 @@ func (s *Server) changes(w http.ResponseWriter, r *http.Request) error {
 			body, err = format.Page(page)
 		}
 		return err
-	})
+	}
+	err := share.Read(r.Context(), func() error { return s.withHistory(r, read) })
 	record := access.RecordOf(r.Context())
 	record.SetCall(pb.Watch_Watch_FullMethodName, err, 0)
 	record.SetRange([]byte(root), nil)

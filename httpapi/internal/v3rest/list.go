@@ -36,7 +36,14 @@ func (q *request) respondWithNumber(revision int64, name string, n int64) {
 func (q *request) list() error {
 	p := &page{params: &q.params, share: q.config.Memory.Share()}
 	defer p.share.Close()
-	if err := q.readPage(p); err != nil {
+	err := p.share.Read(q.ctx, func() error {
+		err := q.readPage(p)
+		if err != nil {
+			*p = page{params: p.params, share: p.share} // it may wait, and begin again
+		}
+		return err
+	})
+	if err != nil {
 		return err
 	}
 	q.setRevision(p.shown)

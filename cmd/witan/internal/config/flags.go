@@ -184,8 +184,8 @@ type Limits struct {
 	BufferBytes int `flag:"max-buffer-bytes" validate:"min=0" help:"bytes of memory for buffering large requests and responses, 0 for one eighth of --memory-limit"`
 
 	Connections        int `flag:"max-connections" validate:"min=0" help:"maximum number of open connections, 0 to derive it from ulimit -n"`
-	InFlight           int `flag:"max-inflight-requests" default:"8192" validate:"min=0" help:"maximum number of concurrent requests, excluding watches, 0 for no limit"`
-	InFlightPerAddress int `flag:"max-inflight-per-address" default:"4096" validate:"min=0" help:"maximum number of concurrent requests from one IP address, 0 for no limit"`
+	InFlight           int `flag:"max-inflight-requests" validate:"min=0" help:"maximum number of concurrent requests, excluding watches, 0 for as many as fit in memory"`
+	InFlightPerAddress int `flag:"max-inflight-per-address" validate:"min=0" help:"maximum number of concurrent requests from one IP address, 0 for as many as fit in memory"`
 	Watches            int `flag:"max-watches" default:"100000" validate:"min=0" help:"maximum number of open watches, 0 for no limit"`
 	Rate               int `flag:"max-request-rate" validate:"min=0" help:"maximum requests per second from one user or IP address, 0 for no limit"`
 
