@@ -137,6 +137,7 @@ func Open(c Config) *Gateway {
 	g.client = &http.Client{Transport: g.transport}
 	g.registerMetrics()
 	g.limiter = admission.New(c.Admission, nil) // a gateway parks no watches
+	g.bodies.Waiting = g.limiter
 	g.forwarder = &forwarder{endpoints: g.endpoints, inflight: g.inflight, transport: g.transport, onFailure: g.refreshSoon, log: g.log}
 	g.channels = newChannels(&g.config)
 	g.proxy = g.newProxy(copyBytes)
