@@ -18,6 +18,6 @@ func (f *Findings) checkClientMemory(server, metrics string) {
 	if err != nil || age > recentRejection.Seconds() {
 		return
 	}
-	f.add(Warning, fmt.Sprintf("%s has rejected waiting clients for lack of memory, most recently %s ago", server, time.Duration(age)*time.Second),
+	f.add(Warning, fmt.Sprintf("%s has rejected clients for lack of memory, most recently %s ago", server, time.Duration(age)*time.Second),
 		"Give it more memory, and raise --memory-limit if you have set it. For the cost of each client, see \"Sizing\" in docs/performance.md."+seeLoad)
 }

@@ -21,7 +21,7 @@ func TestRoomRestartsAndBackups(t *testing.T) {
 		v2 + "900\nwitan_peer_snapshot_refused{peer_id=\"b\"} 1": "b has refused a snapshot from a for lack of disk space: it needs about 210 B free. Enlarge",
 		v2 + "900\nwitan_peer_snapshot_refused{peer_id=\"b\"} 0": "",
 
-		"witan_memory_last_rejection_age_seconds 61.5": "a has rejected waiting clients for lack of memory, most recently 1m1s ago",
+		"witan_memory_last_rejection_age_seconds 61.5": "a has rejected clients for lack of memory, most recently 1m1s ago",
 		"witan_memory_last_rejection_age_seconds 601":  "",
 		"witan_memory_last_rejection_age_seconds +Inf": "",
 
