@@ -21,11 +21,12 @@ var headlineSources = []struct {
 	{typicalName, []string{"witan, v3", "etcd 3.7", "ratio"}},
 }
 
-// headlineRows are the rows that readmeFile shows: one each for CPU, disk, memory and latency.
+// headlineRows are the rows that readmeFile shows: CPU, disk, memory and latency.
 var headlineRows = []string{
 	"CPU of all members, share of a core",
 	"written a second, per member",
 	"resident memory per member",
+	"anonymous memory per member",
 	"from a put to its watcher, p50",
 }
 
