@@ -192,7 +192,7 @@ var accessRows = map[string]accessRow{
 	"/version":    {}, "/health": {}, "/livez": {}, "/readyz": {}, "/metrics": {},
 	"/livez/{check}": {target: "/livez/serializable_read"}, "/readyz/{check}": {target: "/readyz/non_learner"},
 	"/ui": {}, "/ui/*": {},
-	"/": {}, "/docs": {}, "/docs/": {}, "/docs/{file}": {}, "/openapi.yaml": {}, "/openapi.json": {},
+	"/": {}, "/docs": {}, "/docs/": {}, "/docs/{file}": {}, "/openapi.yaml": {}, "/openapi.json": {}, "/openapi-app.json": {},
 }
 
 // TestAccessTable sends every method to every route as every kind of caller.

@@ -133,7 +133,7 @@ func TestDocumentHasEveryParameter(t *testing.T) {
 
 func TestDocumentIsServed(t *testing.T) {
 	address := apitest.Serve(t, newMember(t), httpapi.Config{})
-	for target, want := range map[string]string{"/openapi.yaml": openapi.YAML(), "/openapi.json": openapi.JSON()} {
+	for target, want := range map[string]string{"/openapi.yaml": openapi.YAML(), "/openapi.json": openapi.JSON(), "/openapi-app.json": openapi.AppJSON()} {
 		if resp, body := apitest.Request(t, address, "GET", target, ""); resp.StatusCode != http.StatusOK || body != want {
 			t.Errorf("%s: %s, %d bytes, want %d", target, resp.Status, len(body), len(want))
 		}

@@ -321,6 +321,8 @@ func TestEveryRouteIsTested(t *testing.T) {
 		"/v2/stats/groups": "TestGroupStats",
 		"/docs":            "TestDocsPage", "/docs/": "TestDocsPage", "/docs/{file}": "TestDocsPage",
 
+		"/openapi-app.json": "TestDocumentIsServed",
+
 		"/ui":            "TestConsole",
 		"/ui/*":          "TestConsole",
 		"/openapi.yaml":  "TestDocumentIsServed",

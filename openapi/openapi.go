@@ -1,5 +1,6 @@
 // Package openapi holds the description of the HTTP API, in OpenAPI 3.0.3. It is not generated;
-// tests in httpapi compare it with the server's routes and responses.
+// tests in httpapi compare it with the server's routes and responses. A smaller document for
+// applications is generated from it.
 package openapi
 
 import (
@@ -16,9 +17,16 @@ import (
 )
 
 //go:generate go run ../scripts/apidoc ../docs/api.md
+//go:generate go run ../scripts/appspec openapi-app.json
 
 //go:embed openapi.yaml
 var document string
+
+//go:embed openapi-app.json
+var appDocument string
+
+// AppJSON returns the document for applications, which has only the everyday operations.
+func AppJSON() string { return appDocument }
 
 // YAML returns the document with witan's version filled in. It has no aliases: SnakeYAML
 // allows only 50, and ogen none inside an example.

@@ -13,6 +13,7 @@ info:
 
     To follow all values in the directory `/example`, use `/v2/settings/example`. To see who changed them, use `/v2/changes/example`.
     Open a section to see its requests and try them. Start with *keys* for etcd's v2 API, or with *flat keys* for the v3 API.
+    To generate a client for an application, use the smaller document at `/openapi-app.json`.
 
     ## Conventions
 
@@ -3069,6 +3070,23 @@ paths:
     head:
       tags: [documentation]
       operationId: headDocumentJSON
+      summary: Get only the headers of the GET response
+      responses: *plainHead
+  /openapi-app.json:
+    get:
+      tags: [documentation]
+      operationId: getAppDocument
+      summary: Get the small OpenAPI document for applications
+      description: It has only the everyday requests, in a form that generators translate correctly with their default options.
+      responses:
+        '200':
+          description: The document in JSON.
+          content:
+            application/json:
+              schema: { type: object }
+    head:
+      tags: [documentation]
+      operationId: headAppDocument
       summary: Get only the headers of the GET response
       responses: *plainHead
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Fails if the OpenAPI document, or a Go name in a package that the manual shows, has changed so that a program
+# Fails if an OpenAPI document, or a Go name in a package that the manual shows, has changed so that a program
 # written against the last release breaks. With an argument, it compares with that commit instead.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -15,6 +15,9 @@ base=${1:-$(awk '/^[0-9a-f]/ { last = $1 } END { print last }' scripts/releases.
 old=$(scripts/release-source.sh "$base")
 
 "$tools/oasdiff" breaking "$old/openapi/openapi.yaml" openapi/openapi.yaml --fail-on ERR
+if [ -e "$old/openapi/openapi-app.json" ]; then # since 0.12.0
+  "$tools/oasdiff" breaking "$old/openapi/openapi-app.json" openapi/openapi-app.json --fail-on ERR
+fi
 
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT

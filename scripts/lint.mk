@@ -1,6 +1,6 @@
 # The targets that check, format and generate source code. The Makefile includes this file.
 
-GENERATED := openapi/client/api/api.gen.go openapi/client/v3keys/v3keys.gen.go openapi/client/usesapi/usesapi.gen.go docs/api.md docs/cli.md docs/commands.md docs/configuration.md
+GENERATED := openapi/client/api/api.gen.go openapi/client/v3keys/v3keys.gen.go openapi/client/usesapi/usesapi.gen.go openapi/openapi-app.json docs/api.md docs/cli.md docs/commands.md docs/configuration.md
 
 LINT_VERSION := 2.15.0
 LINT := bin/tools/golangci-lint
@@ -46,12 +46,12 @@ imports: ## check which package imports which, and what comments and pages cite
 	$(QUICK_BUILD) go test -count=1 -vet=off ./scripts/repotest
 
 .PHONY: spec
-spec: bin/tools/oasdiff bin/tools/apidiff ## validate the OpenAPI document, and fail if it or a Go name breaks users of a release (BASE=commit for another)
-	$(QUICK_BUILD) go test -count=1 -vet=off -run '^TestDocument' ./httpapi
+spec: bin/tools/oasdiff bin/tools/apidiff ## validate the OpenAPI documents, and fail if they or a Go name break users of a release (BASE=commit for another)
+	$(QUICK_BUILD) go test -count=1 -vet=off -run '^TestDocument' ./httpapi ./scripts/appspec
 	$(TEST_ENV) scripts/apidiff.sh $(BASE)
 
 .PHONY: generated
-generated: ## regenerate the Go client, docs/api.md, docs/cli.md and the table of flags, and fail if that changes them
+generated: ## regenerate the Go client, openapi-app.json, docs/api.md, docs/cli.md and the table of flags, and fail if that changes them
 	@before=$$(cksum $(GENERATED)); $(TEST_ENV) go generate ./...; \
 	diff <(echo "$$before") <(cksum $(GENERATED)) || { echo "these files were out of date; commit the new ones"; exit 1; }
 

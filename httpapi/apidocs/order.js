@@ -11,7 +11,7 @@ const EVERYDAY = [
   "whoami", "putUser", "putRole", "enableAuth",
   "getHealth", "getReady", "getLive", "getMetrics",
   "getCluster", "getBackup", "getUsage", "getV3Usage", "getTraffic",
-  "getDocument", "getDocumentJSON",
+  "getAppDocument", "getDocument", "getDocumentJSON",
   "v3Put", "v3Range", "v3DeleteRange", "v3Txn", "v3Watch",
 ];
 

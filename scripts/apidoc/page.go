@@ -15,6 +15,7 @@ const preface = `<!-- Generated from openapi/openapi.yaml by "go generate ./open
 # API reference
 
 This page describes every route of witan's HTTP API. To try requests in a browser, open <http://127.0.0.1:2379/docs/> on a running member.
+To [generate a client](generators.md), start with the [small OpenAPI document for applications](../openapi/openapi-app.json).
 [Conventions](#conventions) explains the general rules and the error codes. [Responses](#responses) and [Schemas](#schemas) describe
 the responses and data types that several routes share.
 

@@ -23,7 +23,7 @@ const repository = "https://github.com/witan-kv/witan"
 
 // shipped lists the files and directories that are copied.
 var shipped = []string{
-	"README.md", "CHANGELOG.md", "SECURITY.md", "LICENSE", "docs", "openapi/openapi.yaml",
+	"README.md", "CHANGELOG.md", "SECURITY.md", "LICENSE", "docs", "openapi/openapi.yaml", "openapi/openapi-app.json",
 	"deployments/grafana", "deployments/helm", "deployments/kubernetes", "deployments/prometheus",
 }
 

@@ -64,3 +64,9 @@ func handleDocumentJSON(w http.ResponseWriter, _ *http.Request) {
 	w.Header()[reply.HeaderContentType] = reply.JSONType
 	_, _ = io.WriteString(w, openapi.JSON())
 }
+
+// handleAppDocument serves the OpenAPI document for applications.
+func handleAppDocument(w http.ResponseWriter, _ *http.Request) {
+	w.Header()[reply.HeaderContentType] = reply.JSONType
+	_, _ = io.WriteString(w, openapi.AppJSON())
+}

@@ -50,6 +50,8 @@ func (s *Server) Handlers() route.Handlers {
 		"/docs":         redirectToDocs,
 		"/docs/":        apidocs.Serve,
 		"/docs/{file}":  apidocs.Serve,
+
+		"/openapi-app.json": handleAppDocument,
 	}
 	if s.config.Pprof {
 		all["/debug/pprof/*"] = handleProfile

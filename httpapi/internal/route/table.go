@@ -76,6 +76,7 @@ var Table = numbered(slices.Concat([]*Route{
 	{Pattern: "/", Methods: "GET", Read: Public, Write: Public},
 	{Pattern: "/openapi.yaml", Methods: "GET", Read: Public, Write: Public},
 	{Pattern: "/openapi.json", Methods: "GET", Read: Public, Write: Public},
+	{Pattern: "/openapi-app.json", Methods: "GET", Read: Public, Write: Public},
 	{Pattern: "/docs", Methods: "GET", Read: Public, Write: Public, Label: "/docs"},
 	{Pattern: "/docs/", Methods: "GET", Read: Public, Write: Public, Label: "/docs"},
 	{Pattern: "/docs/{file}", Methods: "GET", Read: Public, Write: Public, Label: "/docs"},
