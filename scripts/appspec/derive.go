@@ -64,7 +64,7 @@ func (s selection) copy(full, doc *openapi3.T) error {
 // reduce returns what is selected of op. parameters includes those of its path.
 func (s selection) reduce(op *openapi3.Operation, parameters openapi3.Parameters) (*openapi3.Operation, error) {
 	reduced := &openapi3.Operation{
-		OperationID: s.id, Tags: []string{tag}, Summary: op.Summary, Description: s.description,
+		OperationID: s.id, Tags: []string{tag}, Summary: s.reword("summary", op.Summary), Description: s.description,
 		RequestBody: s.body(op), Responses: openapi3.NewResponsesWithCapacity(0),
 	}
 	if s.description == "" {
@@ -136,10 +136,10 @@ func (s selection) response(status string, full *openapi3.Response) *openapi3.Re
 	return &openapi3.ResponseRef{Value: response}
 }
 
-// reword returns the description of a parameter or a response.
-func (s selection) reword(name, description string) string {
-	if text, ok := rewordings[s.id+" "+name]; ok {
+// reword returns the text for a part of the operation, which is that of the full document unless rewordings has one.
+func (s selection) reword(part, full string) string {
+	if text, ok := rewordings[s.id+" "+part]; ok {
 		return text
 	}
-	return description
+	return full
 }

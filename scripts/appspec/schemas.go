@@ -18,13 +18,12 @@ func adaptSchemas(schemas openapi3.Schemas) {
 	// An enum gets constants in every language only if it has a name.
 	schemas["BatchOp"].Value.Properties["op"].Ref = schemaPrefix + "BatchAction"
 
-	// The full document repeats the fields of Contender here, which would give a leader three types.
-	for _, name := range []string{"Election", "ElectionConflict"} {
-		leader := openapi3.NewObjectSchema().WithNullable()
-		leader.Description = "The current leader, or null if there is none."
-		leader.AllOf = openapi3.SchemaRefs{{Ref: schemaPrefix + "Contender", Value: schemas["Contender"].Value}}
-		schemas[name].Value.Properties["leader"] = leader.NewRef()
-	}
+	// A leader is a Contender that may be null. It needs a schema of its own, because openapi-python-client
+	// ignores nullable beside a reference.
+	leader := schemas["Election"].Value.Properties["leader"]
+	leader.Ref = schemaPrefix + "Leader"
+	leader.Value.Extensions = nil // x-go-type, which is for witan's own Go client
+	schemas["ElectionConflict"].Value.Properties["leader"] = leader
 
 	for name, fields := range omittedFields {
 		for _, field := range fields {
@@ -82,9 +81,6 @@ func (set schemaSet) add(ref *openapi3.SchemaRef) {
 	set[ref] = true
 	set.add(ref.Value.Items)
 	set.add(ref.Value.AdditionalProperties.Schema)
-	for _, part := range ref.Value.AllOf {
-		set.add(part)
-	}
 	for _, property := range ref.Value.Properties {
 		set.add(property)
 	}

@@ -63,8 +63,9 @@ var selections = []selection{
 	{id: "setSubscriber", parameters: "position", statuses: "200"},
 }
 
-// rewordings replaces the descriptions of parameters and responses that mention something left out.
+// rewordings replaces the summaries, and the descriptions of parameters and responses, that mention something left out.
 var rewordings = map[string]string{
+	"getKey summary":    "Read a key, or list a directory",
 	"getKey 200":        "The key or directory.",
 	"getEvents timeout": "How long to wait for a change, such as `30s`.",
 	"listServices 200":  "The services.",
