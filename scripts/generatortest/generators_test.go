@@ -8,123 +8,155 @@ import (
 	"testing"
 )
 
+// The names under which a member serves its documents.
+const (
+	appDocument  = "openapi-app.json"
+	fullDocument = "openapi.yaml"
+)
+
 // generator is a row of the page's table. Its command comes from the page.
 type generator struct {
-	name    string // of the subtest
-	title   string // the first cell of the row
+	name    string // of the subtest, and of openapi-generator's target
+	title   string // the first cell of the row; empty for a target that has no row
 	version string // the second cell
 	syntax  syntax
 
 	// prepare provides what the command needs.
 	prepare func(p *project)
-	// build compiles the generated client and the story, and returns the command that runs the story.
-	build func(p *project) string
+	// compile compiles the whole generated client.
+	compile func(p *project)
+	// story builds the story, and returns the command that runs it.
+	story func(p *project) string
 }
+
+// generators run the story.
+var generators = []generator{java, python, typeScriptFetch, golang, openAPITypeScript, heyAPI, openAPIPythonClient}
 
 var (
 	java = generator{
 		name: "java", title: "openapi-generator, for Java", version: openAPIGeneratorVersion, syntax: javaSyntax,
 		prepare: (*project).useOpenAPIGenerator,
-		build: func(p *project) string {
-			p.run(compileJava + " dependency:build-classpath -Dmdep.outputFile=classpath")
+		compile: func(p *project) {
+			p.run("mvn -B -q -f witan/pom.xml compile dependency:build-classpath -Dmdep.outputFile=classpath")
+		},
+		story: func(p *project) string {
 			classPath := ".:witan/target/classes:" + read(p.t, filepath.Join(p.dir, "witan/classpath"))
 			p.addStory("Story.java")
 			p.run("javac -encoding UTF-8 -Xlint:all,-path -Werror -cp " + classPath + " Story.java")
 			return "java -cp " + classPath + " Story"
 		},
 	}
-	rust = generator{
-		name: "rust", title: "openapi-generator, for Rust", version: openAPIGeneratorVersion, syntax: rustSyntax,
-		prepare: func(p *project) {
-			p.useOpenAPIGenerator()
-			p.write("rust.yaml", pageFile(p.t, "rust.yaml"))
-		},
-		build: func(p *project) string {
-			p.useCargo()
-			for _, name := range []string{"Cargo.toml", "src/connect.rs", "src/main.rs"} {
-				p.write(name, pageFile(p.t, name))
-			}
-			p.addStory("src/bin/story.rs")
-			p.run("cargo build --quiet")
-			return `"$CARGO_TARGET_DIR/debug/story"`
+	python = generator{
+		name: "python", title: "openapi-generator, for Python", version: openAPIGeneratorVersion, syntax: pythonSyntax,
+		prepare: (*project).useOpenAPIGenerator,
+		compile: compilePython,
+		story: func(p *project) string {
+			requirements := strings.TrimSpace(read(p.t, filepath.Join(p.dir, "witan/requirements.txt")))
+			p.usePythonPackages("'" + strings.ReplaceAll(requirements, "\n", "' '") + "'")
+			return pythonStory(p, "story_openapi_generator.py")
 		},
 	}
+	typeScriptFetch = generator{
+		name: "typescript-fetch", title: "openapi-generator, for TypeScript", syntax: typeScriptSyntax,
+		version: openAPIGeneratorVersion + ", with TypeScript " + typeScriptVersion,
+		prepare: func(p *project) {
+			p.useOpenAPIGenerator()
+			p.useNodePackages()
+		},
+		compile: func(p *project) { p.run(tsc + "--noEmit witan/index.ts") },
+		story:   func(p *project) string { return typeScriptStory(p, "story_typescript_fetch") },
+	}
+	golang = generator{
+		name: "go", title: "openapi-generator, for Go", version: openAPIGeneratorVersion,
+		prepare: (*project).useOpenAPIGenerator,
+		compile: func(p *project) { p.run("go build -C witan .") },
+		story: func(p *project) string {
+			p.addStory("story.go")
+			p.run("go work init witan")
+			p.run("go build story.go")
+			return "./story"
+		},
+	}
+	openAPITypeScript = generator{
+		name: "openapi-typescript", title: "openapi-typescript, for TypeScript", syntax: typeScriptSyntax,
+		version: openAPITypeScriptVersion + ", with openapi-fetch " + openAPIFetchVersion + " and TypeScript " + typeScriptVersion,
+		prepare: (*project).useNodePackages,
+		compile: func(p *project) { p.run(tsc + "--noEmit witan/schema.d.ts") },
+		story:   func(p *project) string { return typeScriptStory(p, "story_openapi_fetch") },
+	}
+	heyAPI = generator{
+		name: "hey-api", title: "@hey-api/openapi-ts, for TypeScript",
+		version: heyAPIVersion + ", with TypeScript " + typeScriptVersion,
+		prepare: (*project).useNodePackages,
+		compile: func(p *project) { p.run(tsc + "--noEmit witan/index.ts") },
+		story:   func(p *project) string { return typeScriptStory(p, "story_hey_api") },
+	}
+	openAPIPythonClient = generator{
+		name: "openapi-python-client", title: "openapi-python-client, for Python", version: openAPIPythonClientVersion, syntax: pythonSyntax,
+		prepare: func(p *project) { p.usePythonPackages("openapi-python-client==" + openAPIPythonClientVersion) },
+		compile: compilePython,
+		story:   func(p *project) string { return pythonStory(p, "story_openapi_python_client.py") },
+	}
 
-	generators = []generator{
-		java,
-		rust,
-		{
-			name: "python", title: "openapi-generator, for Python", version: openAPIGeneratorVersion, syntax: pythonSyntax,
-			prepare: (*project).useOpenAPIGenerator,
-			build: func(p *project) string {
-				requirements := strings.TrimSpace(read(p.t, filepath.Join(p.dir, "witan/requirements.txt")))
-				p.usePythonPackages("'" + strings.ReplaceAll(requirements, "\n", "' '") + "'")
-				return buildPython(p, "story_openapi_generator.py")
-			},
-		},
-		{
-			name: "typescript-fetch", title: "openapi-generator, for TypeScript", syntax: typeScriptSyntax,
-			version: openAPIGeneratorVersion + ", with TypeScript " + typeScriptVersion,
-			prepare: (*project).useOpenAPIGenerator,
-			build: func(p *project) string {
-				p.useNodePackages()
-				return buildTypeScript(p, "story_typescript_fetch")
-			},
-		},
-		{
-			name: "openapi-typescript", title: "openapi-typescript, for TypeScript", syntax: typeScriptSyntax,
-			version: openAPITypeScriptVersion + ", with openapi-fetch " + openAPIFetchVersion + " and TypeScript " + typeScriptVersion,
-			prepare: (*project).useNodePackages,
-			build:   func(p *project) string { return buildTypeScript(p, "story_openapi_fetch") },
-		},
-		{
-			name: "openapi-python-client", title: "openapi-python-client, for Python", version: openAPIPythonClientVersion, syntax: pythonSyntax,
-			prepare: func(p *project) { p.usePythonPackages("openapi-python-client==" + openAPIPythonClientVersion) },
-			build:   func(p *project) string { return buildPython(p, "story_openapi_python_client.py") },
+	// rust has no story, because its client sends a space in a path as "+".
+	rust = generator{
+		name: "rust", syntax: rustSyntax,
+		prepare: (*project).useOpenAPIGenerator,
+		compile: func(p *project) {
+			p.useCargo()
+			p.run("cargo check --quiet --manifest-path witan/Cargo.toml")
 		},
 	}
 )
 
-const compileJava = "mvn -B -q -f witan/pom.xml compile"
+const tsc = "npx tsc --strict --target es2022 --module nodenext --types node "
 
-// generate runs the page's command on the document. Every command writes below the directory witan.
-func (g generator) generate(t *testing.T, document string) *project {
+// generate saves a document under a name, and runs the command. Every command writes below the directory witan.
+func (g generator) generate(t *testing.T, command, name, document string) *project {
 	p := newProject(t)
 	g.prepare(p)
-	p.write("openapi.yaml", document)
-	p.run(pageRow(t, g.title).command)
+	p.write(name, document)
+	p.run(command)
 	return p
 }
 
-func buildPython(p *project, story string) string {
+// command returns the page's command for the document for applications.
+func (g generator) command(t *testing.T) string {
+	if g.title == "" {
+		return "java -jar openapi-generator-cli.jar generate -i " + appDocument + " -o witan -g " + g.name
+	}
+	return pageRow(t, g.title).command
+}
+
+// generateFull changes the command as the page says for the full document, and runs it.
+func (g generator) generateFull(t *testing.T, document string) *project {
+	command := strings.Replace(g.command(t), appDocument, fullDocument, 1) + " " + pageOption(t, g.name)
+	return g.generate(t, command, fullDocument, document)
+}
+
+func compilePython(p *project) {
+	p.run("python3 -m compileall -q witan")
+}
+
+func pythonStory(p *project, story string) string {
 	p.addStory(story)
 	p.env = append(p.env, "PYTHONPATH=witan", "PYTHONUTF8=1")
-	p.run("python3 -m compileall -q witan") // also the modules that the story does not import
 	return "python3 " + story
 }
 
-func buildTypeScript(p *project, story string) string {
+func typeScriptStory(p *project, story string) string {
 	p.addStory(story + ".ts")
-	p.run("npx tsc --strict --target es2022 --module nodenext --types node --outDir out " + story + ".ts")
+	p.run(tsc + "--outDir out " + story + ".ts")
 	return "node out/" + story + ".js"
 }
 
-// The page recommends options for Java and Rust, but a user who omits them must still get a client that compiles.
-func TestDefaultOptionsCompile(t *testing.T) {
-	document := servedDocument(t)
-	generate := func(t *testing.T, g generator) *project {
-		p := newProject(t)
-		p.useOpenAPIGenerator()
-		p.write("openapi.yaml", document)
-		p.run("java -jar openapi-generator-cli.jar generate -i openapi.yaml -o witan -g " + g.name)
-		return p
+func TestFullDocumentCompiles(t *testing.T) {
+	document := servedDocument(t, fullDocument)
+	for _, g := range append([]generator{rust}, generators...) {
+		t.Run(g.name, func(t *testing.T) { g.compile(g.generateFull(t, document)) })
 	}
-	t.Run(java.name, func(t *testing.T) {
-		generate(t, java).run(compileJava)
-	})
-	t.Run(rust.name, func(t *testing.T) {
-		p := generate(t, rust)
-		p.useCargo()
-		p.run("cargo build --quiet --manifest-path witan/Cargo.toml")
-	})
+}
+
+func TestRustCompiles(t *testing.T) {
+	rust.compile(rust.generate(t, rust.command(t), appDocument, servedDocument(t, appDocument)))
 }

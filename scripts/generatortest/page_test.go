@@ -30,15 +30,14 @@ func pageRow(t *testing.T, title string) row {
 	return row{version: cells[1], command: cells[2]}
 }
 
-// pageFile returns the code block that follows the paragraph which ends with the file's name and a colon.
-func pageFile(t *testing.T, name string) string {
+// pageOption returns the option that openapi-generator's target needs for the full document, or "" if it needs none.
+func pageOption(t *testing.T, target string) string {
 	t.Helper()
-	pattern := regexp.MustCompile("(?s)`" + regexp.QuoteMeta(name) + "`:\n\n```\\w+\n(.*?)```")
-	block := pattern.FindStringSubmatch(read(t, repo+page))
-	if block == nil {
-		t.Fatalf("%s does not show %s", page, name)
+	pattern := regexp.MustCompile("(?m)^\\| `" + regexp.QuoteMeta(target) + "` \\| `(.+?)` \\|")
+	if cells := pattern.FindStringSubmatch(read(t, repo+page)); cells != nil {
+		return cells[1]
 	}
-	return block[1]
+	return ""
 }
 
 func TestPageNamesTheTestedVersions(t *testing.T) {

@@ -73,9 +73,9 @@ func (s syntax) signatures(p *project) string {
 	return list.String()
 }
 
-// TestSignaturesKeepTheRelease finds what make spec does not: a renamed operation, tag or schema, a changed format,
-// and reordered parameters or content types. Each of them removes or moves a line of the signatures. Added lines are
-// allowed, because a release may add operations, fields and optional parameters.
+// TestSignaturesKeepTheRelease finds what make spec does not in the full document: a renamed operation, tag or schema,
+// a changed format, and reordered parameters or content types. Each of them removes or moves a line of the signatures.
+// Added lines are allowed, because a release may add operations, fields and optional parameters.
 func TestSignaturesKeepTheRelease(t *testing.T) {
 	release := os.Getenv("WITANTEST_RELEASE")
 	if release == "" {
@@ -83,15 +83,15 @@ func TestSignaturesKeepTheRelease(t *testing.T) {
 	}
 	checkout := project{t: t, dir: repo}
 	released := checkout.run("git show " + release + ":openapi/openapi.yaml")
-	current := servedDocument(t)
-	for _, g := range generators {
+	current := servedDocument(t, fullDocument)
+	for _, g := range []generator{java, rust, python, typeScriptFetch, openAPITypeScript, openAPIPythonClient} {
 		t.Run(g.name, func(t *testing.T) {
-			before := g.syntax.signatures(g.generate(t, released))
+			before := g.syntax.signatures(g.generateFull(t, released))
 			if !regexp.MustCompile(`(?i)prev_?exist`).MatchString(before) {
 				t.Fatal("the patterns do not find the parameters of setKey")
 			}
 			added := 0
-			for _, hunk := range diff(t, before, g.syntax.signatures(g.generate(t, current))) {
+			for _, hunk := range diff(t, before, g.syntax.signatures(g.generateFull(t, current))) {
 				added += strings.Count(hunk, "\n+")
 				if strings.Contains(hunk, "\n-") {
 					t.Errorf("a released signature has changed: %s", hunk)

@@ -4,6 +4,7 @@ package generatortest
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -23,27 +24,25 @@ import (
 // site is a new cluster of one member, and what a client needs to reach it.
 type site struct {
 	url      string
-	peerURL  string // unused, for the member that the story adds
 	caFile   string // empty without TLS
 	password string // of root
 }
 
-// servedDocument returns the document that users download. Unlike its source, it has no YAML aliases.
-func servedDocument(t *testing.T) string {
-	return plainSite(t).curl(t, "/openapi.yaml")
+// servedDocument returns a document as users download it. Unlike its source, the full one then has no YAML aliases.
+func servedDocument(t *testing.T, name string) string {
+	return plainSite(t).curl(t, "/"+name)
 }
 
 func plainSite(t *testing.T) site {
-	return site{url: witantest.Start(t).URL, peerURL: "http://" + witantest.FreeAddr(t)}
+	return site{url: witantest.Start(t).URL}
 }
 
 // secureSite has TLS and passwords, as witan init sets them up.
 func secureSite(t *testing.T) site {
 	home := newProject(t)
 	s := site{
-		url:     "https://" + witantest.FreeAddr(t),
-		peerURL: "https://" + witantest.FreeAddr(t),
-		caFile:  filepath.Join(home.dir, "ca.crt"),
+		url:    "https://" + witantest.FreeAddr(t),
+		caFile: filepath.Join(home.dir, "ca.crt"),
 	}
 	witan := witantest.Binary(t, "witan")
 	flags := fmt.Sprintf(" --name a --data-dir a --cluster-key cluster.key --bcrypt-cost 4"+
@@ -72,37 +71,78 @@ func laterSite(t *testing.T) site {
 	must(t, err)
 	proxy := httputil.NewSingleHostReverseProxy(member)
 	proxy.ModifyResponse = addField
-	server := httptest.NewServer(proxy)
+	server := httptest.NewServer(withoutField(proxy))
 	t.Cleanup(server.Close)
 	s.url = server.URL
 	return s
 }
 
+const laterField = "addedLater"
+
 func addField(response *http.Response) error {
-	if !strings.HasPrefix(response.Header.Get("Content-Type"), "application/json") {
-		return nil // a stored value can look like JSON too
+	if response.StatusCode == http.StatusNoContent {
+		return nil
 	}
-	body, err := io.ReadAll(response.Body)
+	body, err := editObjects(response.Body, func(object map[string]any) { object[laterField] = true })
 	if err != nil {
 		return err
 	}
-	if fields, isObject := bytes.CutPrefix(body, []byte(`{"`)); isObject {
-		body = append([]byte(`{"addedLater":true,"`), fields...)
-		response.Header.Set("Content-Length", strconv.Itoa(len(body)))
-	}
+	response.Header.Set("Content-Length", strconv.Itoa(len(body)))
 	original := response.Body
 	response.Body = io.NopCloser(bytes.NewReader(body))
 	return original.Close()
 }
 
-// env configures a story. The names are those of root.env, which the page's example reads too.
+// withoutField accepts the added field in a batch, where a client sends back the check of its lock.
+func withoutField(next http.Handler) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/v2/batch" {
+			body, err := editObjects(r.Body, func(object map[string]any) { delete(object, laterField) })
+			if err != nil {
+				http.Error(w, err.Error(), http.StatusBadRequest)
+				return
+			}
+			r.Body = io.NopCloser(bytes.NewReader(body))
+			r.ContentLength = int64(len(body))
+		}
+		next.ServeHTTP(w, r)
+	}
+}
+
+// editObjects applies edit to every object of a JSON document, except the maps whose names the user chooses.
+func editObjects(r io.Reader, edit func(map[string]any)) ([]byte, error) {
+	var visit func(any)
+	visit = func(value any) {
+		switch value := value.(type) {
+		case []any:
+			for _, item := range value {
+				visit(item)
+			}
+		case map[string]any:
+			for name, field := range value {
+				if name != "values" && name != "meta" {
+					visit(field)
+				}
+			}
+			edit(value)
+		}
+	}
+	var document any
+	if err := json.NewDecoder(r).Decode(&document); err != nil {
+		return nil, err
+	}
+	visit(document)
+	return json.Marshal(document)
+}
+
+// env configures a story. The names are those of root.env.
 func (s site) env() []string {
-	env := []string{"WITANCTL_ENDPOINTS=" + s.url, "PEER_URL=" + s.peerURL, "NO_PROXY=127.0.0.1"}
+	env := []string{"WITANCTL_ENDPOINTS=" + s.url, "NO_PROXY=127.0.0.1"}
 	if s.caFile == "" {
 		return env
 	}
 	return append(env, "WITANCTL_USERNAME=root", "WITANCTL_PASSWORD="+s.password,
-		"WITANCTL_CA_FILE="+s.caFile, "NODE_EXTRA_CA_CERTS="+s.caFile)
+		"WITANCTL_CA_FILE="+s.caFile, "NODE_EXTRA_CA_CERTS="+s.caFile, "SSL_CERT_FILE="+s.caFile)
 }
 
 // curl sends a request that no generated code takes part in, and returns the body.

@@ -3,16 +3,12 @@
 package generatortest
 
 import (
-	"bufio"
 	"encoding/json"
 	"maps"
-	"os"
 	"testing"
-
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
-// storyValue is the value of the keys and of the job in every story.
+// storyValue is the value of the keys, the job and the message in every story.
 const storyValue = "a&b=c+d 100%\n第二行"
 
 // transcript is what every story prints.
@@ -29,22 +25,23 @@ ttl: true true
 exists: 412 105
 swap: first second
 conflict: 412 101
-batch: /batch/a b,/batch/a+b
-follow: empty,one,two
-members: 1 2 1
-settings: 5432 blue blue green
-service: 10.0.0.5 8080 10.0.0.5:8080
-lock: host-a 409 0
-job: ` + storyValue + ` done empty
-v3: app/a b+%颜色 ` + storyValue + ` ` + storyValue + `
+follow: 0 one,two
+settings: 5432 blue green
+service: 10.0.0.5 8080 0 canary,eu
+lock: a b+c 409 1 0
+fenced: 404 100
+election: true host-a
+job: ` + storyValue + ` done true
+topic: ` + storyValue + `
 `
 
 func TestGeneratedClients(t *testing.T) {
-	document := servedDocument(t)
+	document := servedDocument(t, appDocument)
 	for _, g := range generators {
 		t.Run(g.name, func(t *testing.T) {
-			p := g.generate(t, document)
-			story := g.build(p)
+			p := g.generate(t, g.command(t), appDocument, document)
+			g.compile(p)
+			story := g.story(p)
 			for name, start := range map[string]func(*testing.T) site{"plain": plainSite, "secure": secureSite, "later": laterSite} {
 				t.Run(name, func(t *testing.T) {
 					s := start(t)
@@ -54,14 +51,11 @@ func TestGeneratedClients(t *testing.T) {
 					checkStoredKeys(t, s)
 				})
 			}
-			if g.name == rust.name {
-				t.Run("example", func(t *testing.T) { testRustExample(p.within(t)) })
-			}
 		})
 	}
 }
 
-// checkStoredKeys finds a client that misspells a name in the same way when it writes and when it reads.
+// checkStoredKeys finds a client that encodes a value in the same wrong way when it writes and when it reads.
 func checkStoredKeys(t *testing.T, s site) {
 	var v2 struct{ Values map[string]string }
 	must(t, json.Unmarshal([]byte(s.curl(t, "/v2/settings/app")), &v2))
@@ -72,40 +66,4 @@ func checkStoredKeys(t *testing.T, s site) {
 	if !maps.Equal(v2.Values, want) {
 		t.Errorf("/app has %q, want %q", v2.Values, want)
 	}
-	// In a path, the server must read + as itself and not as a space.
-	for _, path := range []string{"/v2/keys/batch/a+b?raw=true", "/v2/keys/batch/a%2Bb?raw=true"} {
-		if got := s.curl(t, path); got != "plus" {
-			t.Errorf("%s is %q", path, got)
-		}
-	}
-	if got := s.curl(t, "/v3/keys/app/a%20b+%25%E9%A2%9C%E8%89%B2"); got != storyValue {
-		t.Errorf("the v3 key is %q", got)
-	}
-}
-
-// testRustExample runs the page's program, which the story's build has compiled, and changes a key as the page does.
-func testRustExample(p *project) {
-	t := p.t
-	s := secureSite(t)
-	example := p.command(`timeout 5m "$CARGO_TARGET_DIR/debug/example"`, s.env()...)
-	example.Stderr = os.Stderr
-	stdout, err := example.StdoutPipe()
-	must(t, err)
-	must(t, example.Start())
-	defer func() {
-		_ = example.Process.Signal(os.Interrupt) // timeout passes it on
-		_ = example.Wait()
-	}()
-
-	lines := bufio.NewScanner(stdout)
-	expect := func(want string) {
-		t.Helper()
-		if !lines.Scan() || lines.Text() != want {
-			t.Fatalf("got %q, want %q", lines.Text(), want)
-		}
-	}
-	expect(`created /shop/opening hours`)
-	expect(`{"opening hours": "9 to 5"}`)
-	p.run(witantest.Binary(t, "witanctl")+" set '/shop/opening hours' closed", s.env()...)
-	expect(`{"opening hours": "closed"}`)
 }

@@ -19,6 +19,7 @@ const (
 	openAPIPythonClientVersion = "0.29.1"
 	openAPITypeScriptVersion   = "7.13.0"
 	openAPIFetchVersion        = "0.17.0"
+	heyAPIVersion              = "0.95.0"
 	typeScriptVersion          = "5.9.3"
 )
 
@@ -69,7 +70,7 @@ func (p *project) write(name, content string) {
 // addStory copies a file of testdata into the project.
 func (p *project) addStory(name string) {
 	p.t.Helper()
-	p.write(name, read(p.t, filepath.Join("testdata", filepath.Base(name))))
+	p.write(name, read(p.t, filepath.Join("testdata", name)))
 }
 
 func (p *project) useOpenAPIGenerator() {
@@ -84,7 +85,8 @@ func (p *project) useOpenAPIGenerator() {
 func (p *project) useNodePackages() {
 	witantest.Program(p.t, "npm")
 	dir := install(p.t, "node", "npm install --prefix . --no-audit --no-fund --ignore-scripts @types/node@18.19.130"+
-		" typescript@"+typeScriptVersion+" openapi-typescript@"+openAPITypeScriptVersion+" openapi-fetch@"+openAPIFetchVersion)
+		" typescript@"+typeScriptVersion+" openapi-typescript@"+openAPITypeScriptVersion+" openapi-fetch@"+openAPIFetchVersion+
+		" @hey-api/openapi-ts@"+heyAPIVersion)
 	p.link(dir, "node_modules")
 }
 

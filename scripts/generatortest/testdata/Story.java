@@ -1,6 +1,7 @@
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 
+import com.google.gson.JsonParser;
 import java.io.FileInputStream;
 import java.io.PrintStream;
 import java.util.ArrayList;
@@ -10,7 +11,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import org.openapitools.client.ApiClient;
 import org.openapitools.client.ApiException;
-import org.openapitools.client.api.*;
+import org.openapitools.client.api.WitanApi;
 import org.openapitools.client.model.*;
 import org.openapitools.client.model.Error;
 
@@ -19,7 +20,7 @@ public final class Story {
     private static final String VALUE = "a&b=c+d 100%\n第二行";
     private static final PrintStream OUT = new PrintStream(System.out, true, UTF_8);
     private static final ApiClient client = new ApiClient();
-    private static final KeysApi keys = new KeysApi(client);
+    private static final WitanApi api = new WitanApi(client);
 
     public static void main(String[] args) throws Exception {
         client.setBasePath(System.getenv("WITANCTL_ENDPOINTS"));
@@ -34,12 +35,12 @@ public final class Story {
         names();
         conditions();
         follow();
-        members();
         settings();
         services();
         locks();
+        elections();
         queues();
-        flatKeys();
+        topics();
         client.getHttpClient().connectionPool().evictAll(); // An open HTTP/2 connection keeps the JVM running.
     }
 
@@ -61,95 +62,96 @@ public final class Story {
         print(label, e.getCode(), Error.fromJson(e.getResponseBody()).getErrorCode());
     }
 
+    private static BatchOp op(BatchAction action, String key, String value) {
+        return new BatchOp().op(action).key(key).value(value);
+    }
+
+    private static Event write(BatchOp... ops) throws ApiException {
+        return api.batch(new BatchRequest().ops(List.of(ops))).getEvents().get(0);
+    }
+
+    private static String field(String json, String name) {
+        return JsonParser.parseString(json).getAsJsonObject().get(name).getAsString();
+    }
+
     private static void names() throws Exception {
         for (String name : List.of("app/db/host", "app/a b", "app/a+b", "app/100%", "app/%41?#", "app/颜色")) {
-            keys.setKey(name).value2(VALUE).execute();
-            Node node = keys.getKey(name).execute().getNode();
+            write(op(BatchAction.SET, name, VALUE));
+            Node node = api.getKey(name, null, null).getNode();
             print("get:", node.getKey(), node.getValue());
         }
-        print("list:", keys.getKey("app").execute().getNode().getNodes().stream().map(Node::getKey).collect(joining(",")));
+        print("list:", api.getKey("app", null, null).getNode().getNodes().stream().map(Node::getKey).collect(joining(",")));
         String old = "app/old +%颜色";
-        keys.setKey(old).value2(VALUE).execute();
-        print("delete:", keys.deleteKey(old).execute().getNode().getKey());
-        printError("missing:", keys.getKey(old)::execute);
+        write(op(BatchAction.SET, old, VALUE));
+        print("delete:", api.deleteKey(old, null, null, null).getNode().getKey());
+        printError("missing:", () -> api.getKey(old, null, null));
     }
 
     private static void conditions() throws Exception {
-        Node node = keys.setKey("guarded").value2("first").prevExist2(false).ttl2(600L).execute().getNode();
+        Node node = write(op(BatchAction.CREATE, "guarded", "first").ttl(600L)).getNode();
         print("ttl:", node.getTtl() > 0, node.getExpiration().getYear() > 2000);
-        printError("exists:", keys.setKey("guarded").value2("again").prevExist2(false)::execute);
-        Event swap = keys.setKey("guarded").value2("second").prevIndex(node.getModifiedIndex()).execute();
+        printError("exists:", () -> write(op(BatchAction.CREATE, "guarded", "again")));
+        Event swap = write(op(BatchAction.COMPARE_AND_SWAP, "guarded", "second").prevIndex(node.getModifiedIndex()));
         print("swap:", swap.getPrevNode().getValue(), swap.getNode().getValue());
-        printError("conflict:", keys.setKey("guarded").value2("third").prevValue("first")::execute);
-        BatchRequest batch = new BatchRequest()
-            .addOpsItem(new BatchOp().op(BatchOp.OpEnum.SET).key("/batch/a b").value("space"))
-            .addOpsItem(new BatchOp().op(BatchOp.OpEnum.SET).key("/batch/a+b").value("plus"));
-        print("batch:", keys.batch(batch).execute().getEvents().stream().map(event -> event.getNode().getKey()).collect(joining(",")));
+        printError("conflict:", () -> write(op(BatchAction.COMPARE_AND_SWAP, "guarded", "third").prevValue("first")));
     }
 
     private static void follow() throws ApiException {
-        long index = keys.setKey("followed").value2("zero").execute().getNode().getModifiedIndex();
+        long index = write(op(BatchAction.SET, "followed/a", "zero")).getNode().getModifiedIndex();
+        EventPage idle = api.getEvents("/followed", index + 1, null, true, "100ms");
+        write(op(BatchAction.SET, "followed/a", "one"), op(BatchAction.SET, "followed/b", "two"));
         List<String> seen = new ArrayList<>();
-        while (seen.size() < 3) {
-            Event event = keys.getKey("followed").wait(true).waitIndex(index + 1).timeout("100ms").execute();
-            if (event != null) {
-                seen.add(event.getNode().getValue());
-                index = event.getNode().getModifiedIndex();
-            } else if (seen.isEmpty()) { // Both changes happen while no poll is waiting.
-                seen.add("empty");
-                keys.setKey("followed").value2("one").execute();
-                keys.setKey("followed").value2("two").execute();
-            }
+        for (Event event : api.getEvents("/followed", idle.getIndex() + 1, null, true, "30s").getEvents()) {
+            seen.add(event.getNode().getValue());
         }
-        print("follow:", String.join(",", seen));
-    }
-
-    private static void members() throws ApiException {
-        MembersApi api = new MembersApi(client);
-        int before = api.listMembers().execute().getMembers().size();
-        Member added = api.addMember(new AddMemberRequest().addPeerURLsItem(System.getenv("PEER_URL"))).execute();
-        int during = api.listMembers().execute().getMembers().size();
-        api.removeMember(added.getId()).execute();
-        print("members:", before, during, api.listMembers().execute().getMembers().size());
+        print("follow:", idle.getEvents().size(), String.join(",", seen));
     }
 
     private static void settings() throws ApiException {
-        keys.putSettings("config/web", Map.of("color", "blue", "db", Map.of("port", 5432))).execute();
-        Settings first = keys.getSettings("config/web").execute();
-        Settings same = keys.getSettings("config/web").wait(true).view(first.getView()).timeout("100ms").execute();
-        keys.putSettings("config/web", Map.of("color", "green")).execute();
-        Settings changed = keys.getSettings("config/web").wait(true).view(same.getView()).timeout("5s").execute();
-        print("settings:", first.getValues().get("db/port"), first.getValues().get("color"), same.getValues().get("color"), changed.getValues().get("color"));
+        api.putSettings("config/web", Map.of("color", "blue", "db", Map.of("port", 5432)), null, null, null);
+        Settings first = api.getSettings("config/web", null, null, null);
+        Settings same = api.getSettings("config/web", true, first.getView(), "100ms");
+        api.putSettings("config/web", Map.of("color", "green"), null, null, null);
+        Settings changed = api.getSettings("config/web", true, same.getView(), "30s");
+        print("settings:", first.getValues().get("db/port"), same.getValues().get("color"), changed.getValues().get("color"));
     }
 
     private static void services() throws ApiException {
-        ServicesApi api = new ServicesApi(client);
-        api.registerInstance("web", "a").ttl("10m").instanceFields(new InstanceFields().address("10.0.0.5:8080")).execute();
-        Instance instance = api.getService("web").execute().getServiceInstances().getInstances().get(0);
-        TargetGroup group = api.getService("web").format("prometheus").execute().getListTargetGroup().get(0);
-        print("service:", instance.getHost(), instance.getPort(), group.getTargets().get(0));
+        api.registerInstance("web", "a", new InstanceFields().address("10.0.0.5:8080").tags(List.of("canary", "eu")), "10m");
+        api.updateInstance("web", "a", new InstanceFields().weight(0));
+        Instance instance = api.getService("web", List.of("canary", "eu"), null, null, null).getInstances().get(0);
+        print("service:", instance.getHost(), instance.getPort(), instance.getWeight(), String.join(",", instance.getTags()));
     }
 
     private static void locks() throws Exception {
-        LocksApi api = new LocksApi(client);
-        Contender holder = api.acquireLock("nightly").ttl("10m").body("host-a").execute();
-        ApiException refused = failure(api.acquireLock("nightly").ttl("10m").body("host-b")::execute);
-        api.releaseLock("nightly", holder.getId()).execute();
-        print("lock:", holder.getValue(), refused.getCode(), api.getLock("nightly").execute().getHolderCount());
+        String name = "a b+c";
+        Contender holder = api.acquireLock(name, "10m", null, null, null, null);
+        ApiException refused = failure(() -> api.acquireLock(name, "10m", null, null, null, null));
+        write(holder.getCheck(), op(BatchAction.SET, "fenced", "held"));
+        api.releaseLock(name, api.renewLock(name, holder.getId(), null).getId());
+        Lock lock = api.getLock(name);
+        print("lock:", lock.getName(), refused.getCode(), LockConflict.fromJson(refused.getResponseBody()).getHolders().size(), lock.getHolderCount());
+        printError("fenced:", () -> write(holder.getCheck(), op(BatchAction.SET, "fenced", "lost")));
+    }
+
+    private static void elections() throws ApiException {
+        boolean vacant = api.getElection("scheduler", null, null, null).getLeader() == null;
+        api.campaign("scheduler", Map.of("host", "host-a"), "10m", null, null, null);
+        print("election:", vacant, field(api.getElection("scheduler", null, null, null).getLeader().getValue(), "host"));
     }
 
     private static void queues() throws ApiException {
-        QueuesApi api = new QueuesApi(client);
-        api.addJob("mail").body(VALUE).execute();
-        Claim claim = api.claimJob("mail").ttl("10m").execute();
-        JobState finished = api.finishJob("mail", claim.getId()).execute();
-        print("job:", claim.getValue(), finished.getState(), api.claimJob("mail").execute() == null ? "empty" : "claimed");
+        NewJobs jobs = new NewJobs().addJobsItem(new JobInput().value(VALUE));
+        api.addJobs("mail", jobs, null, null, "once");
+        api.addJobs("mail", jobs, null, null, "once");
+        Claim claim = api.claimJobs("mail", 1, null, "10m", null, null, null).getClaims().get(0);
+        JobState finished = api.finishJob("mail", claim.getId(), null, null, null, null);
+        boolean empty = api.claimJobs("mail", 1, null, null, null, null, null) == null;
+        print("job:", claim.getValue(), finished.getState(), empty);
     }
 
-    private static void flatKeys() throws ApiException {
-        FlatKeysApi api = new FlatKeysApi(client);
-        api.putFlatKey("app/a b+%颜色").body(VALUE).execute();
-        FlatKey listed = api.getFlatKeys().key("app/a b").prefix(true).execute().getKvs().get(0);
-        print("v3:", listed.getKey(), listed.getValue(), api.getFlatKey("app/a b+%颜色").execute());
+    private static void topics() throws ApiException {
+        api.publishMessage("deploys", Map.of("text", VALUE), null, null);
+        print("topic:", field(api.readMessages("deploys", null, null, null, null, null).getMessages().get(0).getValue(), "text"));
     }
 }

@@ -1,5 +1,6 @@
 """The story of story_test.go, with the client of openapi-generator's target python."""
 
+import json
 import os
 from typing import Any, Callable
 
@@ -7,14 +8,13 @@ import openapi_client as witan
 
 VALUE = "a&b=c+d 100%\n第二行"
 
-client = witan.ApiClient(witan.Configuration(
+api = witan.WitanApi(witan.ApiClient(witan.Configuration(
     host=os.environ["WITANCTL_ENDPOINTS"],
     username=os.getenv("WITANCTL_USERNAME"),
     password=os.getenv("WITANCTL_PASSWORD"),
     ssl_ca_cert=os.getenv("WITANCTL_CA_FILE"),
     retries=0,
-))
-keys = witan.KeysApi(client)
+)))
 
 
 def failure(call: Callable[[], Any]) -> witan.ApiException:
@@ -30,94 +30,88 @@ def print_error(label: str, call: Callable[[], Any]) -> None:
     print(label, e.status, e.data.error_code)
 
 
+def op(action: str, key: str, value: str, **fields: Any) -> witan.BatchOp:
+    return witan.BatchOp(op=action, key=key, value=value, **fields)
+
+
+def write(*ops: witan.BatchOp) -> witan.Event:
+    return api.batch(witan.BatchRequest(ops=list(ops))).events[0]
+
+
 def names() -> None:
     for name in ["app/db/host", "app/a b", "app/a+b", "app/100%", "app/%41?#", "app/颜色"]:
-        keys.set_key(name, value2=VALUE)
-        node = keys.get_key(name).node
+        write(op("set", name, VALUE))
+        node = api.get_key(name).node
         print("get:", node.key, node.value)
-    print("list:", ",".join(node.key for node in keys.get_key("app").node.nodes))
-    keys.set_key("app/old +%颜色", value2=VALUE)
-    print("delete:", keys.delete_key("app/old +%颜色").node.key)
-    print_error("missing:", lambda: keys.get_key("app/old +%颜色"))
+    print("list:", ",".join(node.key for node in api.get_key("app").node.nodes))
+    old = "app/old +%颜色"
+    write(op("set", old, VALUE))
+    print("delete:", api.delete_key(old).node.key)
+    print_error("missing:", lambda: api.get_key(old))
 
 
 def conditions() -> None:
-    node = keys.set_key("guarded", value2="first", prev_exist2=False, ttl2=600).node
-    print("ttl:", str(node.ttl > 0).lower(), str(node.expiration.year > 2000).lower())
-    print_error("exists:", lambda: keys.set_key("guarded", value2="again", prev_exist2=False))
-    swap = keys.set_key("guarded", value2="second", prev_index=node.modified_index)
+    node = write(op("create", "guarded", "first", ttl=600)).node
+    print("ttl:", json.dumps(node.ttl > 0), json.dumps(node.expiration.year > 2000))
+    print_error("exists:", lambda: write(op("create", "guarded", "again")))
+    swap = write(op("compareAndSwap", "guarded", "second", prev_index=node.modified_index))
     print("swap:", swap.prev_node.value, swap.node.value)
-    print_error("conflict:", lambda: keys.set_key("guarded", value2="third", prev_value="first"))
-    ops = [witan.BatchOp(op="set", key="/batch/a b", value="space"), witan.BatchOp(op="set", key="/batch/a+b", value="plus")]
-    print("batch:", ",".join(event.node.key for event in keys.batch(witan.BatchRequest(ops=ops)).events))
+    print_error("conflict:", lambda: write(op("compareAndSwap", "guarded", "third", prev_value="first")))
 
 
 def follow() -> None:
-    index = keys.set_key("followed", value2="zero").node.modified_index
-    seen: list[str] = []
-    while len(seen) < 3:
-        event = keys.get_key("followed", wait=True, wait_index=index + 1, timeout="100ms")
-        if event is not None:
-            seen.append(event.node.value)
-            index = event.node.modified_index
-        elif not seen:  # Both changes happen while no poll is waiting.
-            seen.append("empty")
-            keys.set_key("followed", value2="one")
-            keys.set_key("followed", value2="two")
-    print("follow:", ",".join(seen))
-
-
-def members() -> None:
-    api = witan.MembersApi(client)
-    before = len(api.list_members().members)
-    added = api.add_member(witan.AddMemberRequest(peerURLs=[os.environ["PEER_URL"]]))
-    during = len(api.list_members().members)
-    api.remove_member(added.id)
-    print("members:", before, during, len(api.list_members().members))
+    index = write(op("set", "followed/a", "zero")).node.modified_index
+    idle = api.get_events(prefix="/followed", since=index + 1, wait=True, timeout="100ms")
+    write(op("set", "followed/a", "one"), op("set", "followed/b", "two"))
+    page = api.get_events(prefix="/followed", since=idle.index + 1, wait=True, timeout="30s")
+    print("follow:", len(idle.events), ",".join(event.node.value for event in page.events))
 
 
 def settings() -> None:
-    keys.put_settings("config/web", {"color": "blue", "db": {"port": 5432}})
-    first = keys.get_settings("config/web")
-    same = keys.get_settings("config/web", wait=True, view=first.view, timeout="100ms")
-    keys.put_settings("config/web", {"color": "green"})
-    changed = keys.get_settings("config/web", wait=True, view=same.view, timeout="5s")
-    print("settings:", first.values["db/port"], first.values["color"], same.values["color"], changed.values["color"])
+    api.put_settings("config/web", {"color": "blue", "db": {"port": 5432}})
+    first = api.get_settings("config/web")
+    same = api.get_settings("config/web", wait=True, view=first.view, timeout="100ms")
+    api.put_settings("config/web", {"color": "green"})
+    changed = api.get_settings("config/web", wait=True, view=same.view, timeout="30s")
+    print("settings:", first.values["db/port"], same.values["color"], changed.values["color"])
 
 
 def services() -> None:
-    api = witan.ServicesApi(client)
-    api.register_instance("web", "a", ttl="10m", instance_fields=witan.InstanceFields(address="10.0.0.5:8080"))
-    instance = api.get_service("web").actual_instance.instances[0]
-    group = api.get_service("web", format="prometheus").actual_instance[0]
-    print("service:", instance.host, instance.port, group.targets[0])
+    api.register_instance("web", "a", witan.InstanceFields(address="10.0.0.5:8080", tags=["canary", "eu"]), ttl="10m")
+    api.update_instance("web", "a", witan.InstanceFields(weight=0))
+    instance = api.get_service("web", tag=["canary", "eu"]).instances[0]
+    print("service:", instance.host, instance.port, instance.weight, ",".join(instance.tags))
 
 
 def locks() -> None:
-    api = witan.LocksApi(client)
-    assert api.acquire_lock("without-value", ttl="10m", body="").token
-    holder = api.acquire_lock("nightly", ttl="10m", body="host-a")
-    refused = failure(lambda: api.acquire_lock("nightly", ttl="10m", body="host-b"))
-    api.release_lock("nightly", holder.id)
-    print("lock:", holder.value, refused.status, api.get_lock("nightly").holder_count)
+    name = "a b+c"
+    holder = api.acquire_lock(name, ttl="10m")
+    refused = failure(lambda: api.acquire_lock(name, ttl="10m"))
+    write(holder.check, op("set", "fenced", "held"))
+    api.release_lock(name, api.renew_lock(name, holder.id).id)
+    lock = api.get_lock(name)
+    print("lock:", lock.name, refused.status, len(refused.data.holders), lock.holder_count)
+    print_error("fenced:", lambda: write(holder.check, op("set", "fenced", "lost")))
+
+
+def elections() -> None:
+    vacant = api.get_election("scheduler").leader is None
+    api.campaign("scheduler", {"host": "host-a"}, ttl="10m")
+    print("election:", json.dumps(vacant), json.loads(api.get_election("scheduler").leader.value)["host"])
 
 
 def queues() -> None:
-    api = witan.QueuesApi(client)
-    api.add_job("mail", body=VALUE)
-    claim = api.claim_job("mail", ttl="10m")
+    for _ in range(2):
+        api.add_jobs("mail", witan.NewJobs(jobs=[witan.JobInput(value=VALUE)]), idempotency_key="once")
+    claim = api.claim_jobs("mail", count=1, ttl="10m").claims[0]
     finished = api.finish_job("mail", claim.id)
-    print("job:", claim.value, finished.state, "empty" if api.claim_job("mail") is None else "claimed")
+    print("job:", claim.value, finished.state, json.dumps(api.claim_jobs("mail", count=1) is None))
 
 
-def flat_keys() -> None:
-    api = witan.FlatKeysApi(client)
-    api.put_flat_key("app/a b+%颜色", body=VALUE)
-    api.put_flat_key("file.json", body='{"a": true}')
-    assert api.get_flat_key("file.json", _headers={"Accept": "text/plain"}) == '{"a": true}'
-    listed = api.get_flat_keys(key="app/a b", prefix=True).kvs[0]
-    print("v3:", listed.key, listed.value, api.get_flat_key("app/a b+%颜色"))
+def topics() -> None:
+    api.publish_message("deploys", {"text": VALUE})
+    print("topic:", json.loads(api.read_messages("deploys").messages[0].value)["text"])
 
 
-for chapter in [names, conditions, follow, members, settings, services, locks, queues, flat_keys]:
+for chapter in [names, conditions, follow, settings, services, locks, elections, queues, topics]:
     chapter()

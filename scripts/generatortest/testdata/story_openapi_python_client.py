@@ -1,18 +1,16 @@
 """The story of story_test.go, with the client of openapi-python-client."""
 
+import json
 import os
 import ssl
-from io import BytesIO
 from typing import Any
 
-from witan_client import Client, models
-from witan_client.api.flat_keys import get_flat_key, get_flat_keys, put_flat_key
-from witan_client.api.keys import batch, delete_key, get_key, get_settings, put_settings, set_key
-from witan_client.api.locks import acquire_lock, get_lock, release_lock
-from witan_client.api.members import add_member, list_members, remove_member
-from witan_client.api.queues import add_job, claim_job, finish_job
-from witan_client.api.services import get_service, register_instance
-from witan_client.types import File, Response
+from witan_for_applications_client import Client, models
+from witan_for_applications_client.api.witan import (
+    acquire_lock, add_jobs, batch, campaign, claim_jobs, delete_key, finish_job, get_election, get_events, get_key, get_lock, get_service,
+    get_settings, publish_message, put_settings, read_messages, register_instance, release_lock, renew_lock, update_instance,
+)
+from witan_for_applications_client.types import Response
 
 VALUE = "a&b=c+d 100%\n第二行"
 
@@ -24,64 +22,49 @@ client = Client(
 )
 
 
-def write(key: str, value: str, **form: Any) -> Response[Any]:
-    return set_key.sync_detailed(key, client=client, body=models.SetKeyDataBody(value=value, **form))
-
-
-def text(value: str) -> File:
-    return File(payload=BytesIO(value.encode()))
-
-
 def print_error(label: str, response: Response[Any]) -> None:
     print(label, response.status_code.value, response.parsed.error_code)
 
 
+def op(action: str, key: str, value: str, **fields: Any) -> models.BatchOp:
+    return models.BatchOp(op=models.BatchAction(action), key=key, value=value, **fields)
+
+
+def attempt(*ops: models.BatchOp) -> Response[Any]:
+    return batch.sync_detailed(client=client, body=models.BatchRequest(ops=list(ops)))
+
+
+def write(*ops: models.BatchOp) -> models.Event:
+    return attempt(*ops).parsed.events[0]
+
+
 def names() -> None:
     for name in ["app/db/host", "app/a b", "app/a+b", "app/100%", "app/%41?#", "app/颜色"]:
-        write(name, VALUE)
+        write(op("set", name, VALUE))
         node = get_key.sync(name, client=client).node
         print("get:", node.key, node.value)
     print("list:", ",".join(node.key for node in get_key.sync("app", client=client).node.nodes))
-    write("app/old +%颜色", VALUE)
-    print("delete:", delete_key.sync("app/old +%颜色", client=client).node.key)
-    print_error("missing:", get_key.sync_detailed("app/old +%颜色", client=client))
+    old = "app/old +%颜色"
+    write(op("set", old, VALUE))
+    print("delete:", delete_key.sync(old, client=client).node.key)
+    print_error("missing:", get_key.sync_detailed(old, client=client))
 
 
 def conditions() -> None:
-    node = write("guarded", "first", prev_exist=False, ttl=600).parsed.node
-    print("ttl:", str(node.ttl > 0).lower(), str(node.expiration.year > 2000).lower())
-    print_error("exists:", write("guarded", "again", prev_exist=False))
-    swap = write("guarded", "second", prev_index=node.modified_index).parsed
+    node = write(op("create", "guarded", "first", ttl=600)).node
+    print("ttl:", json.dumps(node.ttl > 0), json.dumps(node.expiration.year > 2000))
+    print_error("exists:", attempt(op("create", "guarded", "again")))
+    swap = write(op("compareAndSwap", "guarded", "second", prev_index=node.modified_index))
     print("swap:", swap.prev_node.value, swap.node.value)
-    print_error("conflict:", write("guarded", "third", prev_value="first"))
-    ops = [
-        models.BatchOp(op=models.BatchOpOp.SET, key="/batch/a b", value="space"),
-        models.BatchOp(op=models.BatchOpOp.SET, key="/batch/a+b", value="plus"),
-    ]
-    print("batch:", ",".join(event.node.key for event in batch.sync(client=client, body=models.BatchRequest(ops=ops)).events))
+    print_error("conflict:", attempt(op("compareAndSwap", "guarded", "third", prev_value="first")))
 
 
 def follow() -> None:
-    index = write("followed", "zero").parsed.node.modified_index
-    seen: list[str] = []
-    while len(seen) < 3:
-        event = get_key.sync("followed", client=client, wait=True, wait_index=index + 1, timeout="100ms")
-        if event is not None:
-            seen.append(event.node.value)
-            index = event.node.modified_index
-        elif not seen:  # Both changes happen while no poll is waiting.
-            seen.append("empty")
-            write("followed", "one")
-            write("followed", "two")
-    print("follow:", ",".join(seen))
-
-
-def members() -> None:
-    before = len(list_members.sync(client=client).members)
-    added = add_member.sync(client=client, body=models.AddMemberBody(peer_ur_ls=[os.environ["PEER_URL"]]))
-    during = len(list_members.sync(client=client).members)
-    remove_member.sync(added.id, client=client)
-    print("members:", before, during, len(list_members.sync(client=client).members))
+    index = write(op("set", "followed/a", "zero")).node.modified_index
+    idle = get_events.sync(client=client, prefix="/followed", since=index + 1, wait=True, timeout="100ms")
+    write(op("set", "followed/a", "one"), op("set", "followed/b", "two"))
+    page = get_events.sync(client=client, prefix="/followed", since=idle.index + 1, wait=True, timeout="30s")
+    print("follow:", len(idle.events), ",".join(event.node.value for event in page.events))
 
 
 def settings() -> None:
@@ -89,36 +72,46 @@ def settings() -> None:
     first = get_settings.sync("config/web", client=client)
     same = get_settings.sync("config/web", client=client, wait=True, view=first.view, timeout="100ms")
     put_settings.sync("config/web", client=client, body=models.PutSettingsBody.from_dict({"color": "green"}))
-    changed = get_settings.sync("config/web", client=client, wait=True, view=same.view, timeout="5s")
-    print("settings:", first.values["db/port"], first.values["color"], same.values["color"], changed.values["color"])
+    changed = get_settings.sync("config/web", client=client, wait=True, view=same.view, timeout="30s")
+    print("settings:", first.values["db/port"], same.values["color"], changed.values["color"])
 
 
 def services() -> None:
-    register_instance.sync("web", "a", client=client, ttl="10m", body=models.InstanceFields(address="10.0.0.5:8080"))
-    instance = get_service.sync("web", client=client).instances[0]
-    group = get_service.sync("web", client=client, format_=models.GetServiceFormat.PROMETHEUS)[0]
-    print("service:", instance.host, instance.port, group.targets[0])
+    register_instance.sync("web", "a", client=client, body=models.InstanceFields(address="10.0.0.5:8080", tags=["canary", "eu"]), ttl="10m")
+    update_instance.sync("web", "a", client=client, body=models.InstanceFields(weight=0))
+    instance = get_service.sync("web", client=client, tag=["canary", "eu"]).instances[0]
+    print("service:", instance.host, instance.port, instance.weight, ",".join(instance.tags))
 
 
 def locks() -> None:
-    holder = acquire_lock.sync("nightly", client=client, ttl="10m", body=text("host-a"))
-    refused = acquire_lock.sync_detailed("nightly", client=client, ttl="10m", body=text("host-b"))
-    release_lock.sync("nightly", holder.id, client=client)
-    print("lock:", holder.value, refused.status_code.value, get_lock.sync("nightly", client=client).holder_count)
+    name = "a b+c"
+    holder = acquire_lock.sync(name, client=client, ttl="10m")
+    refused = acquire_lock.sync_detailed(name, client=client, ttl="10m")
+    write(holder.check, op("set", "fenced", "held"))
+    release_lock.sync(name, renew_lock.sync(name, holder.id, client=client).id, client=client)
+    lock = get_lock.sync(name, client=client)
+    print("lock:", lock.name, refused.status_code.value, len(refused.parsed.holders), lock.holder_count)
+    print_error("fenced:", attempt(holder.check, op("set", "fenced", "lost")))
+
+
+def elections() -> None:
+    vacant = get_election.sync("scheduler", client=client).leader is None
+    campaign.sync("scheduler", client=client, body=models.CampaignBody.from_dict({"host": "host-a"}), ttl="10m")
+    print("election:", json.dumps(vacant), json.loads(get_election.sync("scheduler", client=client).leader.value)["host"])
 
 
 def queues() -> None:
-    add_job.sync("mail", client=client, body=text(VALUE))
-    claim = claim_job.sync("mail", client=client, ttl="10m")
+    for _ in range(2):
+        add_jobs.sync("mail", client=client, body=models.NewJobs(jobs=[models.JobInput(value=VALUE)]), idempotency_key="once")
+    claim = claim_jobs.sync("mail", client=client, count=1, ttl="10m").claims[0]
     finished = finish_job.sync("mail", claim.id, client=client)
-    print("job:", claim.value, finished.state, "empty" if claim_job.sync("mail", client=client) is None else "claimed")
+    print("job:", claim.value, finished.state, json.dumps(claim_jobs.sync("mail", client=client, count=1) is None))
 
 
-def flat_keys() -> None:
-    put_flat_key.sync("app/a b+%颜色", client=client, body=text(VALUE))
-    listed = get_flat_keys.sync(client=client, key="app/a b", prefix=True).kvs[0]
-    print("v3:", listed.key, listed.value, get_flat_key.sync("app/a b+%颜色", client=client))
+def topics() -> None:
+    publish_message.sync("deploys", client=client, body=models.PublishMessageBody.from_dict({"text": VALUE}))
+    print("topic:", json.loads(read_messages.sync("deploys", client=client).messages[0].value)["text"])
 
 
-for chapter in [names, conditions, follow, members, settings, services, locks, queues, flat_keys]:
+for chapter in [names, conditions, follow, settings, services, locks, elections, queues, topics]:
     chapter()
