@@ -15,7 +15,7 @@ base=${1:-$(awk '/^[0-9a-f]/ { last = $1 } END { print last }' scripts/releases.
 old=$(scripts/release-source.sh "$base")
 
 "$tools/oasdiff" breaking "$old/openapi/openapi.yaml" openapi/openapi.yaml --fail-on ERR
-if [ -e "$old/openapi/openapi-app.json" ]; then # since 0.12.0
+if [ -e "$old/openapi/openapi-app.json" ]; then
   "$tools/oasdiff" breaking "$old/openapi/openapi-app.json" openapi/openapi-app.json --fail-on ERR
 fi
 

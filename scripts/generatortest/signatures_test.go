@@ -17,7 +17,7 @@ import (
 // that patterns suffice.
 type syntax struct {
 	files       *regexp.Regexp
-	ignored     *regexp.Regexp // documentation and constraints, which no caller's code depends on
+	ignored     *regexp.Regexp // documentation, constraints and private lists, which no caller's code depends on
 	declaration *regexp.Regexp // a line that declares a type, a function, a parameter, a field or a constant
 }
 
@@ -34,7 +34,7 @@ var (
 	}
 	pythonSyntax = syntax{
 		files:       regexp.MustCompile(`_client/(api|models)/.*\.py$`),
-		ignored:     regexp.MustCompile(`(?s:""".*?""")|Annotated\[|(, | = )Field\(("(\\.|[^"\\])*"|[^")])*\)\]?`),
+		ignored:     regexp.MustCompile(`(?s:""".*?""")|__properties: .*|Annotated\[|(, | = )Field\(("(\\.|[^"\\])*"|[^")])*\)\]?`),
 		declaration: regexp.MustCompile(`^(class |def |async def |\) -> |\w+: |[A-Z][A-Z0-9_]* = )`),
 	}
 	typeScriptSyntax = syntax{
