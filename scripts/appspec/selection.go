@@ -22,7 +22,8 @@ var selections = []selection{
 	{id: "getKey", parameters: "recursive quorum", statuses: "200"},
 	{
 		id: "deleteKey", parameters: "recursive prevIndex prevValue", statuses: "200",
-		description: "To delete a directory and its contents, set `recursive=true`.",
+		description: "To delete a directory and its contents, set `recursive=true`. " +
+			"As in a URL, a segment `..` means the parent directory. If a key comes from a user, delete it with `batch`, which refuses that.",
 	},
 	{id: "batch", statuses: "200"},
 	{id: "getEvents", parameters: "prefix since limit wait timeout", statuses: "200"},

@@ -45,6 +45,10 @@ func TestGateway(t *testing.T) {
 		gateway.want(t, "/hosts?name=slow", "[slow]")
 		gateway.want(t, "/hosts?name=bank", "AuthException")
 
+		for _, name := range []string{"Order Service", "a(", "*"} { // these must not break the routes of others
+			s.run(t, "", "witanctl set '/services/"+name+"/1' "+backend(t, "odd"))
+		}
+		gateway.awaitLog(t, "The service 'Order Service' gets no route")
 		s.set(t, "/services/orders/1", backend(t, "orders"))
 		gateway.await(t, "/orders/x", "orders /x")
 		s.run(t, "", "witanctl weight orders 1 0")

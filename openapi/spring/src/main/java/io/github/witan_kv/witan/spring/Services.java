@@ -6,11 +6,13 @@ import io.github.witan_kv.witan.ServiceCatalog;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.cloud.client.discovery.event.HeartbeatEvent;
 import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.util.ClassUtils;
 
 /**
  * What both discovery clients know. It follows all services only once somebody has asked for their
@@ -18,6 +20,12 @@ import org.springframework.context.ApplicationEventPublisher;
  */
 final class Services implements AutoCloseable {
     private static final Log LOG = LogFactory.getLog(Services.class);
+
+    // A gateway's locator puts each name into a URI, a path pattern and a regular expression without escaping it.
+    // One name that breaks those would stop all updates of its routes, and its next start.
+    private static final boolean IN_GATEWAY = ClassUtils.isPresent(
+            "org.springframework.cloud.gateway.discovery.DiscoveryClientRouteDefinitionLocator", null);
+    private static final Pattern ROUTABLE = Pattern.compile("[\\p{L}\\p{N}._~-]+");
 
     private final Client client;
     private final ApplicationEventPublisher events;
@@ -36,7 +44,15 @@ final class Services implements AutoCloseable {
         ServiceCatalog.Snapshot snapshot = followAll().snapshot();
         snapshot.failure().ifPresent(failure -> LOG.warn("Cannot list the services in witan, so the last"
                 + " names are used, if any: " + failure.getMessage()));
-        return List.copyOf(snapshot.services().keySet());
+        return snapshot.services().keySet().stream().filter(Services::isUsable).toList();
+    }
+
+    private static boolean isUsable(String name) {
+        if (!IN_GATEWAY || ROUTABLE.matcher(name).matches()) {
+            return true;
+        }
+        LOG.warn("The service '" + name + "' gets no route. Name it with letters, digits and hyphens");
+        return false;
     }
 
     /** Returns the last instances that accept traffic. If there is no list yet, it can throw. */
