@@ -190,7 +190,7 @@ func TestSettingsCheckPermissionsLast(t *testing.T) {
 func TestSettingsLimits(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
-	s, address := serveWith(t, m, time.Hour)
+	_, address := serveWith(t, m, time.Hour)
 	for i := range 10 {
 		m.apply(batchOfSets(fmt.Sprint("/many/", i), 999, ""))
 	}
@@ -201,7 +201,16 @@ func TestSettingsLimits(t *testing.T) {
 	set(m, "/large/b/k", strings.Repeat("x", 1<<20))
 	apitest.Expect(t, address, "GET /v2/settings/large", "", 413, "2 MiB")
 	apitest.Expect(t, address, "GET /v2/settings/large", "", 413, `"message":"Directory too large"`)
-	defer s.HoldMemory()()
-	apitest.Expect(t, address, "GET /v2/settings/large/a", "", 503, "holds as much")
-	apitest.Expect(t, address, "GET /v2/settings/many/0", "", 200, "")
+}
+
+func TestLargeSettingsAreRejectedWhenTheLineStandsStill(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		s, address := serveWith(t, apitest.V3Node(t), time.Hour)
+		apitest.Expect(t, address, "PUT /v2/keys/large/k?value="+strings.Repeat("x", 99_000), "", 201, "")
+		apitest.Expect(t, address, "PUT /v2/keys/small/k?value=x", "", 201, "")
+		defer s.HoldMemory()()
+		apitest.Expect(t, address, "GET /v2/settings/large", "", 503, "holds as much")
+		apitest.Expect(t, address, "GET /v2/settings/small", "", 200, "")
+	})
 }

@@ -202,9 +202,12 @@ func (s *Share) Return(n int) {
 	s.budget.release(before - s.counted())
 }
 
-// Close releases all bytes. The share may be used again.
-func (s *Share) Close() {
-	if s.held != 0 {
-		s.Return(int(s.held))
+// Shrink releases all but n bytes.
+func (s *Share) Shrink(n int) {
+	if extra := s.Held() - n; extra > 0 {
+		s.Return(extra)
 	}
 }
+
+// Close releases all bytes. The share may be used again.
+func (s *Share) Close() { s.Shrink(0) }

@@ -54,6 +54,10 @@ func (s *Share) Read(ctx context.Context, read func() error) error {
 	}
 }
 
+// AskFor makes Read wait for size bytes instead of those that were refused. It is for a read that has gone on
+// after the refusal, to learn its whole size.
+func (s *Share) AskFor(size int) { s.refused = int64(size) }
+
 // Await reserves n bytes for a response whose size is known in advance, and waits in line for them as Read does.
 func (s *Share) Await(ctx context.Context, n int) error {
 	return s.Read(ctx, func() error {

@@ -13,11 +13,11 @@ package coalesce
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/budget"
-	"github.com/witan-kv/witan/httpapi/internal/memqueue"
 	"github.com/witan-kv/witan/internal/refcount"
 )
 
@@ -37,7 +37,6 @@ type Reader[V any] interface {
 // Group has the topics for which requests are in progress. It is safe for concurrent use.
 type Group[K comparable, V any] struct {
 	budget *budget.Budget
-	queue  memqueue.Queue
 	topics refcount.Map[K, *Topic[K, V]]
 }
 
@@ -63,7 +62,7 @@ type Result[V any] struct {
 
 	refused bool // the budget had no memory for it, so Value is zero
 	holders atomic.Int64
-	share   memqueue.Share // has the memory of Value until the last holder is done
+	share   budget.Share // has the memory of Value until the last holder is done
 }
 
 // Release ends the caller's use of r.
@@ -119,30 +118,34 @@ func (t *Topic[K, V]) Get(ctx context.Context, suffices func(V) bool) (*Result[V
 	return t.latest, nil
 }
 
-// read calls the Reader until its value fits into the budget. It waits for memory only between two calls, when it holds
-// no memory, slot or view of the store. Otherwise the requests in the line could wait for each other.
+// read calls the Reader until its value fits into the budget. Between two calls, when it holds no memory, slot or view
+// of the store, it waits in the line of all large reads.
 func (t *Topic[K, V]) read(ctx context.Context) (*Result[V], error) {
-	result := &Result[V]{share: t.group.queue.Share(t.group.budget)}
-	for ctx.Err() == nil {
+	result := &Result[V]{share: t.group.budget.Share()}
+	err := result.share.Read(ctx, func() error {
 		m := Memory{share: &result.share}
 		value, err := t.reader.Read(ctx, &m)
 		if err != nil {
-			result.share.Close()
-			return nil, err
+			return err
 		}
-		if !m.short {
-			result.Value = value
-			return result, nil
+		if m.short {
+			headroom := m.needed / 16 // the keys may grow meanwhile
+			result.share.AskFor(m.needed + headroom)
+			return errShort
 		}
-		headroom := m.needed / 16 // the keys may grow meanwhile
-		if !result.share.Admit(ctx, m.needed+headroom) && ctx.Err() == nil {
-			result.refused = true
-			return result, nil
-		}
+		result.Value = value
+		return nil
+	})
+	result.refused = errors.Is(err, errShort)
+	if err != nil && !result.refused {
+		result.share.Close()
+		return nil, err
 	}
-	result.share.Close()
-	return nil, ctx.Err()
+	return result, nil
 }
+
+// errShort ends an attempt whose value does not fit into the budget.
+var errShort = errors.New("the budget has no memory for the result")
 
 func (t *Topic[K, V]) keep(result *Result[V]) {
 	result.holders.Store(1)

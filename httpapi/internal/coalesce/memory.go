@@ -1,14 +1,14 @@
 package coalesce
 
 import (
-	"github.com/witan-kv/witan/httpapi/internal/memqueue"
+	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 )
 
 // Memory counts what one read needs. As on other routes, a response of up to reply.Chunk bytes is free, so that it is
 // served while large ones wait.
 type Memory struct {
-	share  *memqueue.Share
+	share  *budget.Share
 	needed int
 	short  bool
 }

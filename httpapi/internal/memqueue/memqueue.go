@@ -94,9 +94,7 @@ func (s *Share) tryOvertake(n int) bool {
 
 // Shrink releases all but n bytes.
 func (s *Share) Shrink(n int) {
-	if extra := s.Held() - n; extra > 0 {
-		s.Return(extra)
-	}
+	s.Share.Shrink(n)
 	if extra := s.admitted - int64(n); extra > 0 {
 		s.admitted -= extra
 		s.counter.Add(-extra)

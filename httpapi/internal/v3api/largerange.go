@@ -42,7 +42,7 @@ func (s *Services) rangeOrParts(ctx context.Context, space v3kv.Space, r *pb.Ran
 
 // holdExactly makes the reservation hold size bytes, and reports whether they were available.
 func (r *reservation) holdExactly(size int) bool {
-	r.share.Return(max(r.share.Held()-size, 0))
+	r.share.Shrink(size)
 	return r.share.Take(size - r.share.Held())
 }
 
