@@ -81,17 +81,19 @@ func TestBusyAddressesLeaveRoomInAFullHeap(t *testing.T) {
 	}
 }
 
+// A large heap keeps no more free than a small one, because all clients may be behind one load balancer.
 func TestIdleConnectionsLeaveMemoryForTheirCalls(t *testing.T) {
-	const heap = 192 << 20
-	guard := withHeap(heap, 0).guard
-	l := New(Limits{Memory: guard}, nil)
-	for ok := true; ok; {
-		_, ok = l.OpenConnection("10.0.0.1:1")
-	}
-	if free := guard.Free(); free < heap/3 || free > heap/2 {
-		t.Errorf("%d bytes of %d are free", free, heap)
-	}
-	if _, ok := l.OpenConnection("10.0.0.2:1"); !ok {
-		t.Error("another address cannot connect")
+	for _, heap := range []int{192 << 20, 768 << 20} {
+		guard := withHeap(heap, 0).guard
+		l := New(Limits{Memory: guard}, nil)
+		for ok := true; ok; {
+			_, ok = l.OpenConnection("10.0.0.1:1")
+		}
+		if free := guard.Free(); free < 64<<20 || free > 128<<20 {
+			t.Errorf("%d bytes of %d are free", free, heap)
+		}
+		if _, ok := l.OpenConnection("10.0.0.2:1"); !ok {
+			t.Error("another address cannot connect")
+		}
 	}
 }
