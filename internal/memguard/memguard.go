@@ -55,8 +55,10 @@ const (
 type Guard struct {
 	limit   int
 	measure func() Sample
-	log     zerolog.Logger // at most a line a minute
-	full    atomic.Bool    // the limit was exceeded at the last Add
+	full    atomic.Bool // the limit was exceeded at the last Add
+
+	// Each writes at most a line a minute. A gRPC connection is closed without a reason, so a burst must not hide its line.
+	burstLog, clientLog zerolog.Logger
 
 	mu       sync.Mutex
 	clients  int // the sum of the estimates for long-lived clients
@@ -73,7 +75,11 @@ type Guard struct {
 
 // New returns a Guard for a heap that may grow to limit bytes. Outside tests, measure is ReadRuntime.
 func New(limit int, measure func() Sample, log zerolog.Logger) *Guard {
-	return &Guard{limit: limit, measure: measure, log: log.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Minute})}
+	return &Guard{limit: limit, measure: measure, burstLog: oncePerMinute(log), clientLog: oncePerMinute(log)}
+}
+
+func oncePerMinute(log zerolog.Logger) zerolog.Logger {
+	return log.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Minute})
 }
 
 // Admit reports whether bytes are free beside the given number of sockets. The caller then calls Add, or
@@ -94,9 +100,9 @@ func (g *Guard) Admit(p Priority, bytes, sockets int) bool {
 	g.rejections++
 	g.rejectedAt = time.Now()
 	if p == Burst {
-		g.log.Warn().Int("rejected", g.rejections).Msg("out of memory for requests in flight; those of the busiest addresses are rejected")
+		g.burstLog.Warn().Int("rejected", g.rejections).Msg("out of memory for requests in flight; those of the busiest addresses are rejected")
 	} else {
-		g.log.Warn().Int("rejected", g.rejections).Msg("out of memory for waiting clients; new ones are rejected")
+		g.clientLog.Warn().Int("rejected", g.rejections).Msg("out of memory for waiting clients; new ones are rejected")
 	}
 	return false
 }

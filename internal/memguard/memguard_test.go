@@ -54,6 +54,16 @@ func TestGuard(t *testing.T) {
 	}
 }
 
+func TestABurstDoesNotHideRejectedConnections(t *testing.T) {
+	var log strings.Builder
+	g := New(100*mib, func() Sample { return Sample{} }, zerolog.New(&log))
+	g.Admit(Burst, 200*mib, 0)
+	g.Admit(Connection, 200*mib, 0)
+	if got := log.String(); !strings.Contains(got, "requests in flight") || !strings.Contains(got, "waiting clients") {
+		t.Errorf("want a warning of each kind, got %q", got)
+	}
+}
+
 func TestFree(t *testing.T) {
 	g := New(100*mib, func() Sample { return Sample{Cycle: 1, Bytes: 20 * mib} }, zerolog.Nop())
 	for _, step := range []struct{ add, want int }{{0, 80}, {30, 50}, {60, 0}, {-90, 80}} {

@@ -186,7 +186,9 @@ func (s *Server) take(nc net.Conn, read []byte, piped bool) {
 	release, ok := s.config.Limiter.OpenConnection(nc.RemoteAddr().String())
 	if !ok {
 		s.mu.Unlock()
-		_ = nc.Close() // the client backs off, and uses its other endpoints
+		// The client backs off, and uses its other endpoints. A GOAWAY with the reason could only follow the server's
+		// settings, which a client takes for success, so it would connect again at once.
+		_ = nc.Close()
 		return
 	}
 	c := newConn(s, nc, read, piped)
