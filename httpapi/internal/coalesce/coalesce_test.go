@@ -12,12 +12,12 @@ import (
 
 // stepReader counts its memory in steps, as a listing does.
 type stepReader struct {
-	size, attempts int
-	done           func()
+	size        int
+	begun, done func()
 }
 
 func (r *stepReader) Read(_ context.Context, m *Memory) (int, error) {
-	r.attempts++
+	r.begun()
 	const steps = 16
 	for range steps {
 		m.Take(r.size / steps)
@@ -45,7 +45,8 @@ func TestSharedReadsWaitInTheLineOfAllReads(t *testing.T) {
 			}
 			order <- name
 		}
-		reader := &stepReader{size: size, done: func() { order <- "shared" }}
+		var used []int64 // at the beginning of each attempt
+		reader := &stepReader{size: size, begun: func() { used = append(used, b.Used()) }, done: func() { order <- "shared" }}
 		sharedRead := func() {
 			topic := NewGroup[string, int](b).Join("key", func() Reader[int] { return reader })
 			defer topic.Leave()
@@ -66,8 +67,11 @@ func TestSharedReadsWaitInTheLineOfAllReads(t *testing.T) {
 		if got := []string{<-order, <-order, <-order}; !slices.Equal(got, []string{"before", "shared", "after"}) {
 			t.Errorf("served in the order %v", got)
 		}
-		if reader.attempts != 2 || b.Used() != 0 {
-			t.Errorf("%d attempts, and %d bytes are left in use", reader.attempts, b.Used())
+		if len(used) != 2 || used[1] < size {
+			t.Errorf("want a second attempt with its whole size set aside, got attempts with %v bytes in use", used)
+		}
+		if b.Used() != 0 {
+			t.Errorf("%d bytes are left in use", b.Used())
 		}
 	})
 }
