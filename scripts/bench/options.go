@@ -63,7 +63,8 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs.IntVar(&o.replace.keys, "keys", 0, "keys that are stored"+own)
 	fs.IntVar(&o.replace.valueSize, "value-size", 0, "`bytes` of a value"+own)
 	fs.IntVar(&o.replace.jobs, "jobs", 0, "jobs that go through a queue before it is listed, or that it has before a claim"+own)
-	fs.DurationVar(&o.replace.updates, "updates", 0, "how long keys are updated before they are listed"+own)
+	fs.DurationVar(&o.replace.updates, "updates", 0, "how long keys are updated before they are listed"+own+
+		"; with --typical, first send the writes of this time at full speed")
 	fs.IntVar(&o.replace.volume, "volume", 0, "`bytes` to store while disk writes are counted, or before a member is replaced"+own)
 	fs.IntVar(&o.scale, "scale", 1, "multiply the keys, watchers and jobs of each workload")
 	fs.StringVar(&o.memoryLimit, "memory-limit", "", "witan's memory limit, a `size` such as 256MiB, unless a workload names its own")
@@ -201,7 +202,7 @@ func (o options) all() []workload {
 	case o.replacing:
 		return replaceWorkloads()
 	case o.typical:
-		return typicalWorkloads(o.typicalV2)
+		return typicalWorkloads(o.typicalV2, o.replace.updates)
 	case o.everyday:
 		return everydayWorkloads()
 	case o.archive:

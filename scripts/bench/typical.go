@@ -17,8 +17,8 @@ const (
 	typicalReads = 30               // a second
 )
 
-func typicalWorkloads(v2 bool) []workload {
-	p := parameters{members: 3, connections: 30, watchers: 100, keys: 100, valueSize: 300}
+func typicalWorkloads(v2 bool, age time.Duration) []workload {
+	p := parameters{members: 3, connections: 30, watchers: 100, keys: 100, valueSize: 300, updates: age}
 	if v2 {
 		return []workload{{name: typicalName, measure: measureTypicalV2, parameters: p}}
 	}
@@ -68,6 +68,11 @@ func (t *target) measureTypicalLoad(ctx context.Context, u turn, load typicalLoa
 	var used diskUse
 	var puts *histogram
 	t.busy = true
+	if u.round == 0 {
+		if err := load.age(ctx, u); err != nil {
+			return sample{}, err
+		}
+	}
 	s, err := t.measure(ctx, u, func(ctx context.Context, until time.Time) (_ *histogram, err error) {
 		used, err = t.diskUseOf(0, func() (_ float64, err error) {
 			begun := time.Now()
@@ -84,6 +89,25 @@ func (t *target) measureTypicalLoad(ctx context.Context, u turn, load typicalLoa
 	s.Cost, s.Busiest, s.diskUse = s.Cost*s.Rate/1e6, s.Busiest*s.Rate/1e6, used
 	s.RSS, s.Anon = held.Cost/float64(len(t.Members)), held.Anon/float64(len(t.Members))
 	return s, err
+}
+
+// age sends the puts and renewals of u.updates as fast as it can, so that the histories are as full as after that time.
+// It sends one at a time, so that each has a log entry of its own, as under the light load.
+func (l typicalLoad) age(ctx context.Context, u turn) error {
+	callers := l.callers(u.connections, u.parameters, u.round)
+	puts := int(typicalPuts * u.updates.Seconds())
+	renewals := int(u.updates.Seconds() * float64(3*len(callers)) / typicalTTL)
+	for put, renewed := 1, 0; put <= puts; put++ {
+		if _, err := l.timePut(ctx, callers[put%len(callers)]); err != nil {
+			return err
+		}
+		for ; renewed < renewals*put/puts; renewed++ {
+			if err := l.renew(ctx, callers[renewed%len(callers)]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // run sends the load, at least one request of each kind, and returns the times from the puts to their watchers.

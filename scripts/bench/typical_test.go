@@ -47,6 +47,25 @@ func TestTypicalPutsAreRandomAndTimedAtTheWatcher(t *testing.T) {
 	})
 }
 
+func TestAgeingSendsTheWritesOfItsTime(t *testing.T) {
+	var puts, renewals int
+	key := newWatchedKey()
+	load := typicalLoad{callers: plainCallers, watched: []*watchedKey{key}}
+	load.renew = func(context.Context, *caller) error {
+		renewals++
+		return nil
+	}
+	load.put = func(ctx context.Context, _ *caller, _ int) error {
+		puts++
+		key.report(ctx, nil)
+		return nil
+	}
+	err := load.age(t.Context(), turn{parameters: parameters{connections: 30, updates: time.Minute}})
+	if err != nil || puts != 600 || renewals != 540 {
+		t.Errorf("%d puts and %d renewals: %v", puts, renewals, err)
+	}
+}
+
 func TestPercentilesNeedEnoughEvents(t *testing.T) {
 	for putsPerRound, want := range map[int]string{
 		99:  "p90 | – |\n| from a put to its watcher, p99 | 297 of the 1,000 puts needed |",
