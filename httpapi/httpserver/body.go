@@ -113,7 +113,17 @@ func (rc *Receiver) receive(b *body, w http.ResponseWriter, r *http.Request) err
 	deadline := func(received int) time.Time { return begun.Add(grace + time.Duration(received)*time.Second/minRate) }
 	_ = client.SetReadDeadline(deadline(0)) // unsupported without a connection
 	b.announced = int(r.ContentLength)
-	b.text = slices.Grow(b.text, int(min(max(r.ContentLength, 0)+minRead, maxPreallocated)))
+	// A crowd is turned away before it has buffers. Each of its requests may take long to arrive, even to be drained.
+	if b.announced > maxPreallocated && rc.Waiting != nil {
+		if rejected := rc.Waiting.Hold(r.RemoteAddr, maxPreallocated); rejected != nil {
+			b.reject(rejected)
+		} else {
+			defer rc.Waiting.Release(r.RemoteAddr, maxPreallocated)
+		}
+	}
+	if b.rejected == nil {
+		b.text = slices.Grow(b.text, int(min(max(r.ContentLength, 0)+minRead, maxPreallocated)))
+	}
 	for total := 0; ; {
 		if bytes := b.memoryToAwait(); bytes > 0 && rc.Memory != nil {
 			queued := time.Now()
@@ -152,6 +162,9 @@ const (
 	// maxPreallocated caps the buffer that is allocated on the basis of Content-Length. Beyond
 	// that, the buffer grows only as data arrives.
 	maxPreallocated = 16 << 10
+
+	// drainBytes is the buffer through which a rejected body is read.
+	drainBytes = 2 * minRead
 
 	// waitingBytes is about the memory of a request whose body waits, with its connection and without its buffer.
 	waitingBytes = 28 << 10
@@ -198,6 +211,9 @@ func (rc *Receiver) admit(b *body, r *http.Request, bytes int) {
 	b.share.Close()
 	if rc.Waiting != nil {
 		held := waitingBytes + cap(b.text)
+		if b.announced > maxPreallocated { // receive holds that much
+			held -= maxPreallocated
+		}
 		if rejected := rc.Waiting.Hold(r.RemoteAddr, held); rejected != nil {
 			b.reject(rejected)
 			return
@@ -225,10 +241,7 @@ func (b *body) grow() {
 func (b *body) reject(why error) {
 	b.rejected = why
 	b.share.Close()
-	b.text = b.text[:0]
-	if cap(b.text) > maxPooled {
-		b.text = make([]byte, 0, maxPreallocated)
-	}
+	b.text = make([]byte, 0, drainBytes)
 }
 
 // readSome appends the result of one Read to the body.

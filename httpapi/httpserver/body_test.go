@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // deadlineRecorder is a ResponseWriter that records the read deadlines.
@@ -182,5 +183,36 @@ func testBodyWithoutMemory(t *testing.T) {
 	}
 	if memory.Used() != all {
 		t.Errorf("%d bytes are held, want those of the other", memory.Used())
+	}
+}
+
+// fullHolder has no memory for any request.
+type fullHolder struct{}
+
+func (fullHolder) Hold(string, int) *apierror.Error {
+	return apierror.New(apierror.Unavailable, "full")
+}
+func (fullHolder) Release(string, int) { panic("nothing is held") }
+
+// widestRead records the largest buffer into which it was read.
+type widestRead struct {
+	io.Reader
+	widest int
+}
+
+func (w *widestRead) Read(p []byte) (int, error) {
+	w.widest = max(w.widest, len(p))
+	return w.Reader.Read(p)
+}
+
+func TestRejectedBodyIsDrainedThroughASmallBuffer(t *testing.T) {
+	text := strings.NewReader(strings.Repeat("x", 70_000))
+	body := &widestRead{Reader: text}
+	r := httptest.NewRequest(http.MethodPut, "/v2/keys/a", body)
+	r.ContentLength = text.Size()
+	rc, w := Receiver{Waiting: fullHolder{}}, httptest.NewRecorder()
+	rc.Receive(http.NotFoundHandler()).ServeHTTP(w, r)
+	if w.Code != http.StatusServiceUnavailable || text.Len() > 0 || body.widest > drainBytes {
+		t.Errorf("status %d with %d bytes unread, through a buffer of %d", w.Code, text.Len(), body.widest)
 	}
 }

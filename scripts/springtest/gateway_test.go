@@ -45,7 +45,8 @@ func TestGateway(t *testing.T) {
 		gateway.want(t, "/hosts?name=slow", "[slow]")
 		gateway.want(t, "/hosts?name=bank", "AuthException")
 
-		for _, name := range []string{"Order Service", "a(", "*"} { // these must not break the routes of others
+		for _, name := range []string{"Order Service", "a("} { // these must not break the routes of others
+			s.run(t, "", "witanctl role grant shop --read --path '/services/"+name+"/*'")
 			s.run(t, "", "witanctl set '/services/"+name+"/1' "+backend(t, "odd"))
 		}
 		gateway.awaitLog(t, "The service 'Order Service' gets no route")

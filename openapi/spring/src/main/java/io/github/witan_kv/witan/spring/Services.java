@@ -24,7 +24,8 @@ final class Services implements AutoCloseable {
     // A gateway's locator puts each name into a URI, a path pattern and a regular expression without escaping it.
     // One name that breaks those would stop all updates of its routes, and its next start.
     private static final boolean IN_GATEWAY = ClassUtils.isPresent(
-            "org.springframework.cloud.gateway.discovery.DiscoveryClientRouteDefinitionLocator", null);
+            "org.springframework.cloud.gateway.discovery.DiscoveryClientRouteDefinitionLocator",
+            Services.class.getClassLoader());
     private static final Pattern ROUTABLE = Pattern.compile("[\\p{L}\\p{N}._~-]+");
 
     private final Client client;
