@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -170,27 +171,34 @@ func TestForceNewClusterInterrupted(t *testing.T) {
 		next = []byte(strings.ReplaceAll(string(next), `"started": true`, `"started": false`))
 		next = regexp.MustCompile(`,\s*"checksum": "[0-9a-f]*"`).ReplaceAll(next, nil) // no longer valid
 
+		finishTree := func(group int) {
+			st, err := store.Open(store.Options{Dir: filepath.Join(dir, fmt.Sprint("group-", group)), Group: group, Groups: 2})
+			if err == nil {
+				err = errors.Join(st.StartLineage(seed.Seed), st.Close())
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		finishFlat := func() {
+			st, err := flat.Open(store.Options{Dir: filepath.Join(dir, "group-flat")})
+			if err == nil {
+				err = errors.Join(st.StartLineage(seed.Seed), st.Close())
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
 		for name, left := range map[string]func(){
-			"decided": func() {},
-			"one store is done": func() {
-				st, err := store.Open(store.Options{Dir: filepath.Join(dir, "group-0"), Groups: 2})
-				if err == nil {
-					err = errors.Join(st.StartLineage(seed.Seed), st.Close())
-				}
-				if err != nil {
-					t.Fatal(err)
-				}
+			"decided":                func() {},
+			"one store is done":      func() { finishTree(0) },
+			"the flat store is done": finishFlat,
+			"the log is gone": func() { // a recovery removes it after the last store
+				finishTree(0)
+				finishTree(1)
+				finishFlat()
+				mustRemove(t, filepath.Join(dir, "raft"))
 			},
-			"the flat store is done": func() {
-				st, err := flat.Open(store.Options{Dir: filepath.Join(dir, "group-flat")})
-				if err == nil {
-					err = errors.Join(st.StartLineage(seed.Seed), st.Close())
-				}
-				if err != nil {
-					t.Fatal(err)
-				}
-			},
-			"the log is gone": func() { mustRemove(t, filepath.Join(dir, "raft")) },
 		} {
 			for _, flag := range []bool{true, false} {
 				t.Logf("%s, with the flag: %v", name, flag)
