@@ -186,7 +186,10 @@ func (w *watcher) follow(ctx context.Context, r *watchRequest, messages clientv3
 			return err
 		}
 	}
-	if reason == rpctypes.ErrInvalidAuthToken.Error() && w.app.CanResumeWatch(ctx, w.client, r.key, clientv3.WithRange(r.end)) {
+	// After a change of the password, the member cancels the watch and then ends its stream. clientv3 has
+	// a reason only if it notices the second first.
+	mayNeedLogin := reason == "" || reason == rpctypes.ErrInvalidAuthToken.Error()
+	if mayNeedLogin && w.app.CanResumeWatch(ctx, w.client, r.key, clientv3.WithRange(r.end)) {
 		return w.follow(ctx, &resumed, w.start(ctx, &resumed))
 	}
 	if ctx.Err() != nil {
