@@ -14,7 +14,8 @@ const (
 	drainBytes        = 24 << 10 // with each Poll, so a burst drains in about a minute
 )
 
-// writeRate is a leaky bucket of written bytes.
+// writeRate is a leaky bucket of the bytes that Writers add. The values that a rewrite copies do not count, because
+// no more writes follow them.
 type writeRate struct {
 	level atomic.Int64 // from 0 to burstBytes
 	busy  atomic.Bool  // the bucket has been full since it was last empty

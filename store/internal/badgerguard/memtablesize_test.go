@@ -1,6 +1,8 @@
 package badgerguard
 
 import (
+	"math"
+	"strings"
 	"testing"
 
 	"github.com/witan-kv/witan/internal/testutil/poll"
@@ -45,5 +47,23 @@ func TestMemtablesFollowTheRateOfWrites(t *testing.T) {
 		if value, _ := d.get(prefix + numbered(entries-1)); len(value) != 4000 {
 			t.Errorf("the last value of %s has %d bytes", prefix, len(value))
 		}
+	}
+}
+
+func TestRewriteIsNoBurstOfWrites(t *testing.T) {
+	t.Parallel()
+	d := openSmall(t, t.TempDir())
+	defer d.mustClose()
+	for _, key := range []string{"/kept", "/replaced", "/replaced"} {
+		d.set(key, strings.Repeat("v", 60_000))
+	}
+	d.Badger.SetDiscardTs(d.version)
+	d.compact(math.MaxInt64)
+	d.rate.level.Store(burstBytes - 60_000)
+	if done, err := d.RewriteValueLog(0.1, math.MaxInt64); !done || err != nil {
+		t.Fatalf("the value log was not rewritten: %v", err)
+	}
+	if d.Busy() {
+		t.Error("the copied values count as writes")
 	}
 }

@@ -100,6 +100,7 @@ func (w *Writer) Flush() error {
 	if w.batch == nil {
 		return nil
 	}
+	w.d.rate.add(int64(w.inMemtable + w.inValueLog))
 	err := w.d.request(w.inMemtable, w.inValueLog, w.batch.Finish)
 	w.batch, w.queued = nil, queued{}
 	if err != nil {
@@ -112,7 +113,6 @@ func (w *Writer) Flush() error {
 func (d *DB) request(inMemtable, inValueLog int, write func() error) error {
 	d.pointers, d.written = nil, true
 	d.resting.Store(false)
-	d.rate.add(int64(inMemtable + inValueLog))
 	if err := d.allocateMemtable(inMemtable); err != nil {
 		return err
 	}
