@@ -65,8 +65,22 @@ func (s *Store) CompactionBytes() int64 { return s.base.CompactionBytes() }
 const (
 	leastReclaimed = 4 << 20
 	reclaimDivisor = 4
-	reclaimDelay   = time.Second // lets the requests end that have pinned the old history
+	reclaimDelay   = time.Second     // lets the requests end that have pinned the old history
+	turnLength     = 2 * time.Second // enough for a store of some tens of megabytes
 )
+
+// SetReclaimTurn gives the function that says how many members free their space before this one. All members apply a
+// compaction at the same moment, and requests would wait if a quorum then rewrote its files together.
+func (s *Store) SetReclaimTurn(turn func() int) { s.reclaimTurn.Store(&turn) }
+
+// untilReclaim returns how long after a compaction this member frees its space.
+func (s *Store) untilReclaim() time.Duration {
+	turn := s.reclaimTurn.Load()
+	if turn == nil {
+		return reclaimDelay
+	}
+	return reclaimDelay + time.Duration((*turn)())*turnLength
+}
 
 func (s *Store) neededBytes() int64 {
 	stats := s.Stats()
@@ -94,7 +108,7 @@ func (s *Store) runReclaimer(reclaimed uint64) {
 			continue
 		}
 		select {
-		case <-time.After(reclaimDelay):
+		case <-time.After(s.untilReclaim()):
 		case <-s.base.Closing():
 			return
 		}

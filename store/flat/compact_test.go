@@ -55,3 +55,21 @@ func TestGarbageFromBeforeARestartIsFreed(t *testing.T) {
 		}
 	})
 }
+
+func TestReclaimWaitsForItsTurn(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		r := newReplica(t, store.Options{}, defaultLimits)
+		r.SetReclaimTurn(func() int { return 2 })
+		for range 20 {
+			r.put("k", strings.Repeat("v", 1<<20), 0)
+		}
+		r.do(&pb.CompactionRequest{Revision: r.Revision()})
+		time.Sleep(reclaimDelay + turnLength + turnLength/2)
+		before := r.engine.DB().Guard.FileBytes()
+		time.Sleep(turnLength)
+		if after := r.engine.DB().Guard.FileBytes(); before < 16<<20 || after > 2<<20 {
+			t.Errorf("the files have %d bytes in the turn before, and %d in their own", before, after)
+		}
+	})
+}

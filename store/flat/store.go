@@ -34,7 +34,8 @@ type Store struct {
 	tx       txn // reused by every command
 
 	wantPrevious atomic.Bool
-	compacted    chan struct{} // ready after a compaction
+	compacted    chan struct{}              // ready after a compaction
+	reclaimTurn  atomic.Pointer[func() int] // see SetReclaimTurn
 }
 
 // limits bounds the work of one command. Only tests change them.

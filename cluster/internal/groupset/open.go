@@ -83,6 +83,7 @@ func (s *Set) v3Config(g *Group) v3group.Config {
 	c, id := s.V3Config, s.Dir.Identity
 	c.ClusterID, c.TailBytes, c.Disk, c.DiskBytes = id.ClusterID, s.tailBytes(1), s.Disk, int64(s.diskSize)
 	c.Alone = func() (bool, <-chan struct{}) { return s.Members.State.OnlyMember(id.MemberID) }
+	c.Position = func() int { return s.Members.State.Position(id.MemberID) }
 	c.Admit, c.ClusterVersion = s.Members.CheckStaying, s.Members.State.ClusterVersion
 	c.StoreBytes = func() int64 { return s.StoreBytes(g) }
 	c.DefragmentV2 = s.defragmentV2

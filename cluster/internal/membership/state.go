@@ -100,6 +100,14 @@ func (s *State) OnlyMember(id uint64) (only bool, changed <-chan struct{}) {
 	return len(s.table.Members) == 1 && has(s.table.Members, id), s.changed
 }
 
+// Position returns how many members have a lower ID.
+func (s *State) Position(id uint64) int {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	position, _ := slices.BinarySearch(slices.Sorted(maps.Keys(s.table.Members)), id)
+	return position
+}
+
 // removed reports whether the removal of a member is complete.
 func (s *State) removed(id uint64) bool {
 	s.mu.RLock()

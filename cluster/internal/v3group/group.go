@@ -36,6 +36,8 @@ type Config struct {
 
 	// Alone reports whether this member is the only one of its cluster. That holds until changed is closed.
 	Alone func() (alone bool, changed <-chan struct{})
+	// Position returns how many members have a lower ID than this one.
+	Position func() int
 	// WallClock gives the time of a command.
 	WallClock func() time.Time
 	// Admit returns why this member proposes no commands, or nil.
@@ -100,6 +102,7 @@ func newGroup(m *Machine, c raftgroup.Config) *Group {
 		Restored: s.restored,
 	})
 	s.reads = replica.NewReadBarrier(s.Group.ReadIndex)
+	s.Store.SetReclaimTurn(m.Config.Position)
 	s.loadAlarms()
 	return s
 }
