@@ -21,6 +21,6 @@ func (f *Findings) checkVolume(m *Member) {
 		}
 		f.add(severity, fmt.Sprintf("%s stores its data in %s, which is not on its volume at %s", m.label(), dir, volume),
 			"The data is lost when the container is removed. To keep it, make a backup now, and then move the data to the volume: "+
-				`see "Data in an unexpected directory" in docs/upgrade.md.`)
+				`see "Data in an unexpected directory" in docs/troubleshooting.md.`)
 	}
 }

@@ -54,8 +54,8 @@ func TestE2ETestingInContainer(t *testing.T) {
 		script := strings.Replace(codeBlocks(t, "testing.md", "A container")[0], "witan etcd", image+" "+command, 1)
 		wantText(t, run(t, "sh", "-ec", script), `"value":"80"`)
 	}
-	// The commands of docs/upgrade.md move data from the image's own volume to the operator's.
-	move := strings.ReplaceAll(codeBlocks(t, "upgrade.md", "Data in an unexpected directory")[0], " kv", " "+image)
+	// The commands of docs/troubleshooting.md move data from the image's own volume to the operator's.
+	move := strings.ReplaceAll(codeBlocks(t, "troubleshooting.md", "Data in an unexpected directory")[0], " kv", " "+image)
 	wantText(t, run(t, "sh", "-ec", `cd "$1"
 		trap 'docker rm -fv "$0"; docker volume rm "$0"' EXIT
 		start() { docker run -d --name "$0" --network none -v "$0:/etcd-data" "$@"; docker exec "$0" witan health --wait 1m; }

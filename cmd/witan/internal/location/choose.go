@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	rulePage    = "docs/containers.md#where-the-data-is-stored"
-	upgradePage = "docs/upgrade.md#data-in-an-unexpected-directory"
+	rulePage      = "docs/containers.md#where-the-data-is-stored"
+	misplacedPage = "docs/troubleshooting.md#data-in-an-unexpected-directory"
 )
 
 // Member is what one release makes of a member's settings.
@@ -84,7 +84,7 @@ func Choose(s Settings, m Machine) (Choice, error) {
 	choice.UnusedVolume = volume
 	unused := fmt.Sprintf("the volume at %s is not used, because the data directory is %s", m.quote(volume), m.quote(choice.Dir))
 	if !isNew {
-		choice.warnf("%s; move the data to that volume before you replace this container (%s)", unused, upgradePage)
+		choice.warnf("%s; move the data to that volume before you replace this container (%s)", unused, misplacedPage)
 		return choice, nil
 	}
 	cure := fmt.Sprintf("To keep the data, pass --data-dir %s to every command, or mount a volume for the data directory. "+

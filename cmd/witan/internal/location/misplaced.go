@@ -36,7 +36,7 @@ func (c *Choice) consider(s Settings, m Machine, dir string, isDefault bool) err
 	there := m.Disk.Inspect(m.abs(dir))
 	wanted := m.quote(c.Dir)
 	other := m.quote(dir)
-	cure := fmt.Sprintf("To choose one, add --data-dir %s or --data-dir %s at the end of the command line (%s)", other, wanted, upgradePage)
+	cure := fmt.Sprintf("To choose one, add --data-dir %s or --data-dir %s at the end of the command line (%s)", other, wanted, misplacedPage)
 	owner := s.ownerOf(there)
 	// Hosts run several instances, but a container has one, whose name and address may change at every start.
 	foreign := owner == anotherMember && (!m.Container || here.HasData)
@@ -50,7 +50,7 @@ func (c *Choice) consider(s Settings, m Machine, dir string, isDefault bool) err
 		// that has skipped the faulty release, so it only warns.
 		if dir == s.Deployed && here.HasData && !here.Intended && m.mountOf(dir).Storage != Volume {
 			c.warnf("the data in %s may be outdated: if release 0.7.0 ran with these settings, it stored newer keys in %s of the previous container. "+
-				"If your keys are complete, add --data-dir %[1]s at the end of the command line (%[3]s)", wanted, other, upgradePage)
+				"If your keys are complete, add --data-dir %[1]s at the end of the command line (%[3]s)", wanted, other, misplacedPage)
 		}
 	case !isDefault && (retired || foreign):
 		if !here.HasData {
@@ -58,7 +58,7 @@ func (c *Choice) consider(s Settings, m Machine, dir string, isDefault bool) err
 		}
 	case !isDefault && here.HasData && here.Intended && !overtaken:
 		if owner == thisMember {
-			c.warnf("the data in %s is not used, because the settings select %s; release 0.7.0 or earlier would use it, so move it aside (%s)", other, wanted, upgradePage)
+			c.warnf("the data in %s is not used, because the settings select %s; release 0.7.0 or earlier would use it, so move it aside (%s)", other, wanted, misplacedPage)
 		}
 	case isDefault && here.HasData && there.Unreadable: // such as etcd's own directory, which belongs to root
 	case there.Unreadable:
@@ -75,7 +75,7 @@ func (c *Choice) consider(s Settings, m Machine, dir string, isDefault bool) err
 		c.Misplaced = true
 		if !isDefault || m.mountOf(dir).Storage != Volume {
 			c.warnf("the data directory %s is not used, because this member's data is in %s, where an earlier release stores it for the same settings. "+
-				"Stop the member and move the data, above all if it is not on a permanent volume (%s)", wanted, other, upgradePage)
+				"Stop the member and move the data, above all if it is not on a permanent volume (%s)", wanted, other, misplacedPage)
 		}
 	}
 	return nil
