@@ -689,7 +689,7 @@ paths:
 
         If you set `wait`, the server responds when a service or your permissions change, when `timeout` passes, or when the member shuts
         down. It returns the whole list unless you set `partial`. To avoid missing a change, send the response's `view` with your next
-        request. Members of 0.9.0 and earlier also need `waitIndex`, set to the response's `index` + 1.
+        request.
       parameters: &servicesParameters
         - name: tag
           in: query
@@ -1374,7 +1374,7 @@ paths:
         - &recall
           name: recall
           in: query
-          description: Find out what a request that you have cancelled has claimed. Repeat that request with its `Idempotency-Key`, and add this parameter. The response has its claim, which you can return with `unused`, or is 204 No Content. A recall never waits and claims no other job, and afterwards the cancelled request cannot claim one either. Members of 0.11.0 reject this parameter with 400 Bad Request.
+          description: Find out what a request that you have cancelled has claimed. Repeat that request with its `Idempotency-Key`, and add this parameter. The response has its claim, which you can return with `unused`, or is 204 No Content. A recall never waits and claims no other job, and afterwards the cancelled request cannot claim one either.
           schema: { type: boolean }
         - $ref: '#/components/parameters/waitForTurn'
         - $ref: '#/components/parameters/waitTimeout'
@@ -1441,7 +1441,7 @@ paths:
           schema: { type: string }
         - name: unused
           in: query
-          description: Return a job that you have not started, for example because your worker is stopping. The claim does not count as an attempt, even if it was the last one. Members of 0.11.0 reject this parameter with 400 Bad Request, and leave the claim unchanged.
+          description: Return a job that you have not started, for example because your worker is stopping. The claim does not count as an attempt, even if it was the last one.
           schema: { type: boolean }
         - $ref: '#/components/parameters/idempotencyKey'
       responses:
@@ -5949,7 +5949,7 @@ components:
         storeBytes: { type: integer, format: int64 }
     UpgradeStats:
       type: object
-      description: The cluster version, which determines the data formats that members may store and send. A member that omits this object supports version 1.
+      description: The cluster version, which determines the data formats that members may store and send.
       required: [clusterVersion, supported, offered, directory, waitsFor]
       properties:
         clusterVersion: { type: integer }

@@ -820,7 +820,7 @@ type GroupStats struct {
 		Parent *string `json:"parent,omitempty"`
 	} `json:"origin,omitempty"`
 
-	// Upgrade The cluster version, which determines the data formats that members may store and send. A member that omits this object supports version 1.
+	// Upgrade The cluster version, which determines the data formats that members may store and send.
 	Upgrade *UpgradeStats `json:"upgrade,omitempty"`
 }
 
@@ -996,7 +996,7 @@ type SelfStatsState string
 // StoreStats Example: {"expireCount":0,"getsFail":1,"getsSuccess":4,"setsFail":0,"setsSuccess":3,"watchers":2}
 type StoreStats map[string]int64
 
-// UpgradeStats The cluster version, which determines the data formats that members may store and send. A member that omits this object supports version 1.
+// UpgradeStats The cluster version, which determines the data formats that members may store and send.
 type UpgradeStats struct {
 	ClusterVersion int `json:"clusterVersion"`
 

@@ -1302,7 +1302,7 @@ type ClaimJobsParams struct {
 	// MaxTries If a job is still not finished after this many claims, it moves to the list of failed jobs (the dead-letter queue). By default, a job is retried indefinitely.
 	MaxTries *int `form:"maxTries,omitempty" json:"maxTries,omitempty"`
 
-	// Recall Find out what a request that you have cancelled has claimed. Repeat that request with its `Idempotency-Key`, and add this parameter. The response has its claim, which you can return with `unused`, or is 204 No Content. A recall never waits and claims no other job, and afterwards the cancelled request cannot claim one either. Members of 0.11.0 reject this parameter with 400 Bad Request.
+	// Recall Find out what a request that you have cancelled has claimed. Repeat that request with its `Idempotency-Key`, and add this parameter. The response has its claim, which you can return with `unused`, or is 204 No Content. A recall never waits and claims no other job, and afterwards the cancelled request cannot claim one either.
 	Recall *bool `form:"recall,omitempty" json:"recall,omitempty"`
 
 	// TTL How long the lock, leadership or claim lasts without a renewal, as a duration or in seconds. The default is 15 seconds, and the minimum is 1 second.
@@ -1376,7 +1376,7 @@ type ClaimJobParams struct {
 	// MaxTries If a job is still not finished after this many claims, it moves to the list of failed jobs (the dead-letter queue). By default, a job is retried indefinitely.
 	MaxTries *int `form:"maxTries,omitempty" json:"maxTries,omitempty"`
 
-	// Recall Find out what a request that you have cancelled has claimed. Repeat that request with its `Idempotency-Key`, and add this parameter. The response has its claim, which you can return with `unused`, or is 204 No Content. A recall never waits and claims no other job, and afterwards the cancelled request cannot claim one either. Members of 0.11.0 reject this parameter with 400 Bad Request.
+	// Recall Find out what a request that you have cancelled has claimed. Repeat that request with its `Idempotency-Key`, and add this parameter. The response has its claim, which you can return with `unused`, or is 204 No Content. A recall never waits and claims no other job, and afterwards the cancelled request cannot claim one either.
 	Recall *bool `form:"recall,omitempty" json:"recall,omitempty"`
 
 	// Wait Wait instead of responding immediately. Depending on the route, the request waits for the lock, the leadership, a new leader, a job or a message. HEAD requests cannot wait.
@@ -1402,7 +1402,7 @@ type FinishJobParams struct {
 	// Fail Move the job to the list of failed jobs immediately, and record this text as the reason. The text can be up to 1,024 bytes.
 	Fail *string `form:"fail,omitempty" json:"fail,omitempty"`
 
-	// Unused Return a job that you have not started, for example because your worker is stopping. The claim does not count as an attempt, even if it was the last one. Members of 0.11.0 reject this parameter with 400 Bad Request, and leave the claim unchanged.
+	// Unused Return a job that you have not started, for example because your worker is stopping. The claim does not count as an attempt, even if it was the last one.
 	Unused *bool `form:"unused,omitempty" json:"unused,omitempty"`
 
 	// IdempotencyKey A unique text of up to 255 bytes, such as a UUID, that makes retries safe. If you repeat the request with the same text within ten minutes, on any member, it takes effect only once.
@@ -3097,7 +3097,7 @@ func (c *Client) HeadJob(ctx context.Context, name string, id string, params *He
 //
 // If you set `wait`, the server responds when a service or your permissions change, when `timeout` passes, or when the member shuts
 // down. It returns the whole list unless you set `partial`. To avoid missing a change, send the response's `view` with your next
-// request. Members of 0.9.0 and earlier also need `waitIndex`, set to the response's `index` + 1.
+// request.
 //
 // Corresponds with GET /v2/services (the `ListServices` operationId).
 func (c *Client) ListServices(ctx context.Context, params *ListServicesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -15013,7 +15013,7 @@ func (c *ClientWithResponses) HeadJobWithResponse(ctx context.Context, name stri
 //
 // If you set `wait`, the server responds when a service or your permissions change, when `timeout` passes, or when the member shuts
 // down. It returns the whole list unless you set `partial`. To avoid missing a change, send the response's `view` with your next
-// request. Members of 0.9.0 and earlier also need `waitIndex`, set to the response's `index` + 1.
+// request.
 //
 // Returns a wrapper object for the known response body format(s).
 //

@@ -111,7 +111,7 @@ type Config struct {
 	BackupRecipient      PublicKeys `flag:"backup-recipient" help:"public key for encrypting scheduled backups: an SSH key, or a key from the tool age-keygen; may be repeated"`
 	BackupRecipientsFile string     `flag:"backup-recipients-file" help:"encrypt scheduled backups to the public keys in this file, one per line"`
 
-	EtcdVersion      string        `flag:"etcd-version" help:"etcd version to report at /version (default 3.7.4, or 2.3.8 in a cluster that began at cluster version 1, as with witan 0.1.0 and 0.2.0)"`
+	EtcdVersion      string        `flag:"etcd-version" help:"etcd version to report at /version (default 3.7.4, or 2.3.8 in a cluster that began at cluster version 1)"`
 	BackupDir        string        `flag:"backup-dir" help:"directory for scheduled backups (by default none are made)"`
 	BackupTo         string        `flag:"backup-to" path:"true" help:"S3 location for scheduled backups: s3://BUCKET/PREFIX[?endpoint=URL]"`
 	BackupInterval   time.Duration `flag:"backup-interval" default:"24h" help:"time between scheduled backups, such as 6h30m or 1d; 0 disables them"`
