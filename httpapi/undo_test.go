@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -370,5 +371,37 @@ func TestV3ChangesAndUndo(t *testing.T) {
 		}
 		s.expect("POST /v3/undo?index=203..204", 410, "after index 203")
 		s.expect("GET /v3/changes", 200, `"since":203`)
+	})
+}
+
+// An undo with a root looks for keys outside it. That must not read the keys inside once more.
+func TestV3UndoReadsItsKeysOnce(t *testing.T) {
+	simtest.Run(t, func(t *testing.T) {
+		s := newUndoSite(t, clustertest.Options{}, httpapi.Config{})
+		space := apitest.AwaitV3(t, s.Node)
+		const keys, perTxn = 5000, 100
+		for part := range slices.Chunk(append(numberedOps("/app/%d", keys), "/app-old", "/app0"), perTxn) {
+			txn := &pb.TxnRequest{}
+			for _, key := range part {
+				put := &pb.PutRequest{Key: []byte(key), Value: []byte("v")}
+				txn.Success = append(txn.Success, &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: put}})
+			}
+			if _, err := space.Txn(t.Context(), txn, nil); err != nil {
+				t.Fatal(err)
+			}
+		}
+		deletion, err := space.DeleteRange(t.Context(), &pb.DeleteRangeRequest{Key: []byte("/"), RangeEnd: []byte("0")}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		allocations := func(query, outside string) float64 {
+			line := fmt.Sprintf("POST /v3/undo?dryRun=true&limit=2&index=%d%s", deletion.Header.Revision, query)
+			return testing.AllocsPerRun(1, func() { s.expect(line, 200, outside) })
+		}
+		whole := allocations("", `"outside":[]`)
+		withRoot := allocations("&key=/app", `"outside":["/app-old","/app0"]`)
+		if withRoot > whole+keys/2 {
+			t.Errorf("%.0f allocations with a root, and %.0f without", withRoot, whole)
+		}
 	})
 }

@@ -221,7 +221,7 @@ func (c *Change) findOutside(ctx context.Context) error {
 	}
 	found := false
 	selectWhole := Select
-	query := Query{Root: c.Layout.All(), Selection: c.Selection, KeysOnly: len(c.moves) == 0}
+	query := Query{Root: c.Layout.All(), Selection: c.Selection, KeysOnly: len(c.moves) == 0, Visited: c.Root}
 	coverage, err := c.source.History(ctx, query, func(row changelist.Row) error {
 		if _, selected := c.rows[row.Index]; !selected {
 			return nil

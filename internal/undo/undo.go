@@ -64,6 +64,10 @@ type Query struct {
 	Root      string
 	Selection Selection
 	KeysOnly  bool // the values are not needed
+
+	// Visited is a root that an earlier query has covered, or "". The keys below it may be left out if the caller
+	// may read them all.
+	Visited string
 }
 
 // Coverage says what Source.History may have missed.

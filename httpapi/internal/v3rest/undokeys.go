@@ -44,12 +44,28 @@ func (k *undoKeys) History(ctx context.Context, q undo.Query, visit func(changel
 		return undo.Coverage{Since: since}, err
 	}
 	span.Last = min(span.Last, k.revision)
-	return undo.Coverage{Since: since}, k.replay(ctx, q.Root, keys, span, func(revision uint64, e changelist.Edit) error {
+	visitSelected := func(revision uint64, e changelist.Edit) error {
 		if !q.Selection.Contains(revision) {
 			return nil
 		}
 		return visit(changelist.PartOf(revision, e))
-	})
+	}
+	for _, part := range k.unvisited(keys, q.Visited) {
+		if err := k.replay(ctx, q.Root, part, span, visitSelected); err != nil {
+			return undo.Coverage{}, err
+		}
+	}
+	return undo.Coverage{Since: since}, nil
+}
+
+// unvisited returns keys without those below undo.Query.Visited. Those are usually all keys of the change, and the
+// old values of a large one are on disk.
+func (k *undoKeys) unvisited(keys keyrange.Range, visited string) []keyrange.Range {
+	skipped := below(visited)
+	if visited == "" || keys != (keyrange.Range{}) || !k.reads(skipped) {
+		return []keyrange.Range{keys}
+	}
+	return []keyrange.Range{{End: skipped.Start}, {Start: skipped.End}} // below a root, both bounds exist
 }
 
 // Walk implements undo.Source.
