@@ -58,8 +58,15 @@ func (x instanceRoutes) request(line, body string, status int, text string, head
 	apitest.Expect(x.t, x.address, line, body, status, text, headers...)
 }
 
-func (x instanceRoutes) registry(name string) recipe.Registry {
-	c, err := client.New(client.Config{Endpoints: []string{x.address}, Transport: apitest.HTTPClient(x.t).Transport})
+func (x instanceRoutes) registry(name string) recipe.Registry { return x.registryAs("", name) }
+
+// registryAs returns the registry of a user of apitest.AddUser, or of a guest.
+func (x instanceRoutes) registryAs(user, name string) recipe.Registry {
+	config := client.Config{Endpoints: []string{x.address}, Transport: apitest.HTTPClient(x.t).Transport}
+	if user != "" {
+		config.Username, config.Password = user, "pw"
+	}
+	c, err := client.New(config)
 	if err != nil {
 		x.t.Fatal(err)
 	}

@@ -1,7 +1,9 @@
 package httpapi_test
 
 import (
+	"context"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -14,6 +16,7 @@ func TestDrainedHosts(t *testing.T) {
 	onInstanceRoutes(t, map[string]func(instanceRoutes){
 		"weights": instanceRoutes.drainedWeights, "refusals": instanceRoutes.drainRefusals, "races": instanceRoutes.drainRaces,
 		"registry": instanceRoutes.drainedRegistry, "many": instanceRoutes.drainOfMany, "pruning": instanceRoutes.pruning,
+		"rejected registry": instanceRoutes.rejectedRegistry,
 	})
 }
 
@@ -136,6 +139,34 @@ func (x instanceRoutes) drainedRegistry() {
 	x.request("DELETE /v2/drains/a", "", 200, "")
 	report(nil)
 	x.expectStates("web/a:1=3")
+}
+
+// A registry that the route rejects must not write its key, because that would send traffic to a drained host.
+func (x instanceRoutes) rejectedRegistry() {
+	expectRejection := func(r recipe.Registry, address, cause string) {
+		x.t.Helper()
+		ctx, cancel := context.WithTimeout(x.t.Context(), time.Minute)
+		defer cancel()
+		if err := r.Register(ctx, address); !strings.Contains(fmt.Sprint(err), cause) {
+			x.t.Errorf("registering %q: %v, want %q", address, err, cause)
+		}
+	}
+	x.request("PUT /v2/drains/a", `{"force":true}`, 200, "")
+	putService(x.t, apitest.AwaitV3(x.t, x.member.Node), "/web/a:1", `{"address":"a:1","weight":0}`, 0)
+	expectRejection(x.registry("web"), "a:1", "the instance is the v3 key")
+	expectRejection(x.registry("web"), "a:\t2", "without control characters")
+
+	apitest.AddUser(x.t, x.member, "writer", "", "/services/web/*")
+	apitest.AddUser(x.t, x.member, "both", "/services/web/*", "/services/web/*")
+	apitest.EnableAuth(x.t, x.member)
+	const cannotRead = "has no permission to read /services/web/a:3"
+	expectRejection(x.registryAs("writer", "web"), "a:3", cannotRead)
+	if err := x.registryAs("writer", "web").CheckAccess(x.t.Context(), "a:3"); !strings.Contains(fmt.Sprint(err), cannotRead) {
+		x.t.Errorf("the access of a user who may only write: %v", err)
+	}
+	if err := x.registryAs("both", "web").CheckAccess(x.t.Context(), "a:3"); err != nil {
+		x.t.Error(err)
+	}
 }
 
 func (x instanceRoutes) drainOfMany() {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"net/http"
 
 	"github.com/witan-kv/witan/openapi/client"
 )
@@ -15,9 +16,14 @@ func (r Registry) CheckAccess(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	// A removal needs the same permission as a registration, and no key has this index.
+	// A removal needs the permission to write, and no key has this index.
 	_, err = r.Client.Delete(ctx, g.key, &client.DeleteOptions{PrevIndex: math.MaxInt64})
-	if errors.Is(err, client.ErrKeyNotFound) || errors.Is(err, client.ErrCompareFailed) {
+	if !errors.Is(err, client.ErrKeyNotFound) && !errors.Is(err, client.ErrCompareFailed) {
+		return err
+	}
+	// The route reads the instance before it writes.
+	err = g.route.call(ctx, http.MethodGet, "", nil)
+	if errors.Is(err, client.ErrKeyNotFound) || errors.Is(err, errNoRoute) {
 		return nil
 	}
 	return err

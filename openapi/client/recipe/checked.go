@@ -10,6 +10,7 @@ import (
 
 	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/internal/service"
+	"github.com/witan-kv/witan/openapi/client"
 )
 
 // downReportInterval is the time between two reports of an instance that stays down. Its record lasts for a day.
@@ -103,13 +104,16 @@ func (g *registration) keepDown(ctx context.Context, latest func() *DownError) e
 	}
 }
 
-// markDown swaps the instance for a down record, or removes its key where there are no such records.
+// markDown swaps the instance for a down record. If the server takes no such record, it removes the key, because an
+// unhealthy instance must not stay listed.
 func (g *registration) markDown(ctx context.Context, f *DownError) error {
 	body := g.body()
 	body["reason"] = cmp.Or(service.ShortReason(f.Reason), "failed")
 	body["output"] = service.LastOutput(f.Output)
 	err := g.route.call(ctx, http.MethodPut, "/down", body)
-	if !errors.Is(err, errNoRoute) {
+	e, responded := errors.AsType[*client.Error](err)
+	rejected := responded && e.Status == http.StatusBadRequest
+	if !rejected && !errors.Is(err, errNoRoute) {
 		g.written = true
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
-	"strings"
 
 	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/internal/service/servicelist"
@@ -35,24 +34,21 @@ func (r instanceRoute) call(ctx context.Context, method, suffix string, body any
 		return errNoRoute
 	}
 	err := r.client.Call(ctx, method, r.path+suffix, body, nil)
-	if e, ok := errors.AsType[*client.Error](err); ok && onlyRouteRejects(e) {
+	if e, ok := errors.AsType[*client.Error](err); ok && lacksRoute(e) {
 		return errNoRoute
 	}
 	return err
 }
 
-// onlyRouteRejects reports whether a write of the key may succeed where the route has failed with e.
-func onlyRouteRejects(e *client.Error) bool {
+// lacksRoute reports whether e allows a write of the key itself. After any other rejection, such a write could send
+// traffic to a drained host.
+func lacksRoute(e *client.Error) bool {
 	switch e.Status {
-	case http.StatusNotFound: // etcd
+	case http.StatusNotFound: // etcd, which has no drains
 		return e.Code == 0
-	case http.StatusBadRequest: // a member that has no down records, or an address that only a key can hold
-		return true
-	case http.StatusConflict: // v3 has the same ID
-		return true
-	case http.StatusUnauthorized: // but not for a wrong password, or the next attempt could bypass a drain
+	case http.StatusUnauthorized: // the cluster ignores v2's instances, so the key gets no traffic
 		_, v2IsOpen := service.OpenV2In(e.Cause)
-		return v2IsOpen || strings.Contains(e.Cause, "has no permission to read")
+		return v2IsOpen
 	}
 	return false
 }

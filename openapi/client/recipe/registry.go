@@ -69,6 +69,7 @@ func (r Registry) Register(ctx context.Context, address string) error {
 // does, the change stays. It returns the last ones, so that the next registration can keep them.
 //
 // An instance that was drained and has expired comes back drained, and so does any on a drained host.
+// In /services, the user needs to read the instance's key too, and v3 must not have an instance with the same ID.
 func (r Registry) RegisterWith(ctx context.Context, address string, a Attributes) (Attributes, error) {
 	g, err := r.registration(address, a)
 	if err != nil {
