@@ -4,7 +4,6 @@ package buildinfo
 import (
 	"regexp"
 	"runtime/debug"
-	"strings"
 )
 
 // Version is the release that this source is, or leads to. The Makefile reads it from this line.
@@ -41,20 +40,3 @@ func recordedCommit(info *debug.BuildInfo) string {
 }
 
 func shorten(commit string) string { return commit[:min(len(commit), shortCommit)] }
-
-// earlyReleases are the rows of scripts/releases.txt whose programs report a commit as their version.
-// Later releases report their names, so the list never grows.
-var earlyReleases = map[string]string{"8e1d572": "0.1.0", "e413b1c": "0.2.0", "48faa22": "0.3.0", "79228f9": "0.4.0"}
-
-// ReleaseName returns the name of the release whose members report the given version.
-// It returns any other version unchanged, such as that of a modified checkout.
-func ReleaseName(reported string) string {
-	commit := strings.TrimPrefix(reported, "v0.0.0-SNAPSHOT-") // from make release
-	if match := pseudoVersion.FindStringSubmatch(reported); match != nil {
-		commit = match[1]
-	}
-	if name, ok := earlyReleases[shorten(commit)]; ok && !strings.HasSuffix(reported, "dirty") {
-		return name
-	}
-	return reported
-}

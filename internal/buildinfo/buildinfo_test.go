@@ -1,8 +1,6 @@
 package buildinfo
 
 import (
-	"os"
-	"regexp"
 	"runtime/debug"
 	"testing"
 )
@@ -24,24 +22,5 @@ func TestCommit(t *testing.T) {
 	}
 	if got := Commit("abc"); got != "abc" {
 		t.Errorf("the linker's commit became %s", got)
-	}
-}
-
-func TestReleaseName(t *testing.T) {
-	want := map[string]string{"48faa22c": "0.3.0", "v0.0.0-SNAPSHOT-e413b1c": "0.2.0", "v0.0.0-20261229140129-79228f900000": "0.4.0"}
-	for _, unchanged := range []string{"", Version, "unreleased", "0123456", "79228f90-dirty"} {
-		want[unchanged] = unchanged
-	}
-	table, err := os.ReadFile("../../scripts/releases.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, row := range regexp.MustCompile(`(?m)^(\w+) +(\S+)`).FindAllStringSubmatch(string(table), -1)[:len(earlyReleases)] {
-		want[row[1]] = row[2]
-	}
-	for reported, name := range want {
-		if got := ReleaseName(reported); got != name {
-			t.Errorf("ReleaseName(%q) = %q, want %q", reported, got, name)
-		}
 	}
 }

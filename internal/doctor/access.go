@@ -107,17 +107,15 @@ func (f *Findings) checkLoneAuth(a access) {
 // checkRefusingDNS finds the name servers that may read no service.
 func (f *Findings) checkRefusingDNS(members []*Member, a access, gateways map[string]string) {
 	locked := a.withoutAuth() == "v2" && len(a.locked) > 0
-	refuses := func(metrics string, locked bool) bool { // earlier releases lack the first metric
-		return strings.Contains("\n"+metrics, "\nwitan_dns_refusing 1\n") || locked && len(seriesOf(metrics, "witan_dns_queries_total")) > 0
-	}
+	refuses := func(metrics string) bool { return strings.Contains("\n"+metrics, "\nwitan_dns_refusing 1\n") }
 	var servers []string
 	for _, m := range members {
-		if refuses(m.metricsText, locked && slices.Contains(a.locked, m)) {
+		if refuses(m.metricsText) {
 			servers = append(servers, m.label())
 		}
 	}
 	for _, endpoint := range slices.Sorted(maps.Keys(gateways)) {
-		if refuses(gateways[endpoint], locked) {
+		if refuses(gateways[endpoint]) {
 			servers = append(servers, "the gateway "+endpoint)
 		}
 	}

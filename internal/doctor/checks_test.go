@@ -17,7 +17,7 @@ func TestDiagnose(t *testing.T) {
 		"data on c":          func(m *Member) { m.readMetrics(`witan_peer_data_differs{peer="c"} 1`) },
 		"unreadable log":     func(m *Member) { m.Groups[0].Skipped = 1 },
 		"8999 log entries":   func(m *Member) { m.Groups[0] = Replica{RaftIndex: 1, Hash: "older"} },
-		"versions: 0.4.0, 1": func(m *Member) { m.readMetrics(`witan_build_info{commit="c",version="79228f90"} 1`) },
+		"versions: 0.4.0, 1": func(m *Member) { m.readMetrics(`witan_build_info{commit="c",version="0.4.0"} 1`) },
 		"refuses writes":     func(m *Member) { m.readMetrics("witan_read_only 1") },
 		"alarm NOSPACE":      func(m *Member) { m.readMetrics("witan_v3_no_space 1") },
 		"alarm CORRUPT":      func(m *Member) { m.readMetrics("witan_v3_corrupt 1") },

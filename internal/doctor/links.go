@@ -31,7 +31,7 @@ func (f *Findings) checkLinks(m *Member, members []*Member) {
 				fmt.Sprintf("%s The log of %s shows the full error. %s", linkAdvice(failure.labels["reason"], m, to), m.label(), risk))
 		case stalls.value > 0:
 			f.add(Warning, fmt.Sprintf("the connections from %s to %s open, but then stall again and again", m.label(), to.label()), mtuAdvice)
-		case known && up.value == 0 && !failsBack && m.State == StateReady && to.State == StateReady: // releases up to 0.6.0 say no more
+		case known && up.value == 0 && !failsBack && m.State == StateReady && to.State == StateReady: // neither has recorded a reason
 			f.add(Warning, fmt.Sprintf("%s has no contact with %s", m.label(), to.label()),
 				"If this persists, check the firewalls, routes and DNS between their peer URLs, in both directions. Until the connection is repaired, losing another member can make the cluster unavailable.")
 		}

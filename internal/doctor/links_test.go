@@ -11,12 +11,12 @@ func TestBrokenLinks(t *testing.T) {
 		blocked          = `witan_peer_connect_error{connected="false",peer_id="b0",reason="no answer"} 1`
 	)
 	for name, tc := range map[string]struct{ a, b, want string }{
-		"healthy":          {`witan_peer_up{peer_id="b0"} 1`, "#", ""},
-		"one direction":    {missesB + blocked, missesA, "a cannot connect to b at http://b:2380: no answer"},
-		"only new":         {strings.Replace(blocked, "false", "true", 1), "#", "before you restart"},
-		"an older release": {missesB, "#", "a has no contact with b"},
-		"no DNS":           {`witan_peer_dns_outage{peer_id="b0"} 1`, "#", "Repair DNS"},
-		"b is down":        {missesB + blocked, "", ""},
+		"healthy":       {`witan_peer_up{peer_id="b0"} 1`, "#", ""},
+		"one direction": {missesB + blocked, missesA, "a cannot connect to b at http://b:2380: no answer"},
+		"only new":      {strings.Replace(blocked, "false", "true", 1), "#", "before you restart"},
+		"no reason":     {missesB, "#", "a has no contact with b"},
+		"no DNS":        {`witan_peer_dns_outage{peer_id="b0"} 1`, "#", "Repair DNS"},
+		"b is down":     {missesB + blocked, "", ""},
 	} {
 		a := &Member{Identity: Identity{ID: "a0", Name: "a"}, State: StateReady}
 		b := &Member{Identity: Identity{ID: "b0", Name: "b", PeerURLs: []string{"http://b:2380"}}, State: StateUnreachable}

@@ -14,7 +14,7 @@ const recentRejection = 10 * time.Minute
 func (f *Findings) checkClientMemory(server, metrics string) {
 	_, rest, _ := strings.Cut("\n"+metrics, "\nwitan_memory_last_rejection_age_seconds ")
 	value, _, _ := strings.Cut(rest, "\n")
-	age, err := strconv.ParseFloat(value, 64) // earlier releases lack the metric
+	age, err := strconv.ParseFloat(value, 64)
 	if err != nil || age > recentRejection.Seconds() {
 		return
 	}

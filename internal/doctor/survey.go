@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,8 +12,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/witan-kv/witan/internal/buildinfo"
 )
 
 var versionLabel = regexp.MustCompile(`(?m)^witan_build_info\{.*\bversion="([^"]*)"`)
@@ -157,7 +154,7 @@ func (m *Member) read(ctx context.Context, asker Asker) error {
 	if json.Unmarshal(resp.Body, &stats) != nil {
 		return responseError{fmt.Errorf("%s is not witan; use 'witanctl cluster-health'", m.Endpoint)}
 	}
-	m.Groups, m.Added, m.meta, m.Upgrade = stats.Groups, stats.Added, stats.Meta, cmp.Or(stats.Upgrade, knowsNoVersions())
+	m.Groups, m.Added, m.meta, m.Upgrade = stats.Groups, stats.Added, stats.Meta, stats.Upgrade
 	if resp, err = asker.Ask(ctx, m.Endpoint, metrics); err != nil {
 		return err
 	}
@@ -188,7 +185,7 @@ func (m *Member) readMetrics(text string) {
 		}
 	}
 	if match := versionLabel.FindStringSubmatch(text); match != nil {
-		m.Version = buildinfo.ReleaseName(match[1])
+		m.Version = match[1]
 	}
 	m.SizeBytes = uint64(m.metrics["witan_store_size_bytes"] + m.metrics["witan_raft_log_size_bytes"])
 	m.MemoryBytes = uint64(m.metrics["process_resident_memory_bytes"])

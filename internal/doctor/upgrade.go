@@ -27,12 +27,6 @@ type Wait struct {
 	Reason string `json:"reason"`
 }
 
-// knowsNoVersions stands for the view of a member of 0.2.0, which sends none.
-func knowsNoVersions() *Upgrade {
-	const v = formats.ClusterInitial
-	return &Upgrade{Cluster: v, Supported: v, Offered: v, Directory: v, WaitsFor: []Wait{}}
-}
-
 // BestView returns the view of the member that knows most, or nil if none has responded. Only the
 // newest binaries know what the version waits for.
 func BestView(members []*Member) (best *Upgrade) {

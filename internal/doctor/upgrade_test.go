@@ -7,7 +7,7 @@ import (
 )
 
 func TestUpgradeIsToldByTheNewestMember(t *testing.T) {
-	old := &Member{Upgrade: knowsNoVersions()}
+	old := &Member{Upgrade: &Upgrade{Cluster: 1, Supported: 1, Directory: 1}}
 	waiting := &Member{Upgrade: &Upgrade{Cluster: 1, Supported: 2, Directory: 2, WaitsFor: []Wait{{"a0", "a", "older-binary"}, {"c0", "", "of-a-later-release"}}}}
 	risen := &Member{Upgrade: &Upgrade{Cluster: 2, Supported: 2, Directory: 2}}
 	for _, tc := range []struct {

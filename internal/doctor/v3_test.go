@@ -49,23 +49,21 @@ func TestAuthInOneAPI(t *testing.T) {
 }
 
 func TestDNSUnderAuthOfV3(t *testing.T) {
-	const dns = `witan_dns_queries_total{result="refused"} 0`
+	const refusing = "witan_dns_refusing 1\n"
 	plain, serving := v3Member("plain", 0, ""), v3Member("serving", 0, "")
-	serving.readMetrics("witan_v3_revision 7\n" + dns)
-	onlyV3 := func(open, locked []*Member) access {
-		return access{guest: &caller{}, v3: authStatus{Enabled: true}, open: open, locked: locked}
+	serving.readMetrics("witan_v3_revision 7\n" + refusing)
+	onlyV3 := func(locked []*Member) access {
+		return access{guest: &caller{}, v3: authStatus{Enabled: true}, locked: locked}
 	}
 	for _, tt := range []struct {
 		access        access
 		gateway, want string
 	}{
-		{onlyV3(nil, []*Member{plain}), "", "[]"},
-		{onlyV3(nil, []*Member{plain, serving}), "", "[{problem DNS refuses every query at serving:"},
-		{onlyV3(nil, []*Member{plain}), dns, "[{problem DNS refuses every query at the gateway g:"},
-		{onlyV3([]*Member{serving}, nil), dns, "[]"},
-		{access{guest: &caller{Enabled: true}, locked: []*Member{serving}}, dns, "[]"},
-		{access{guest: &caller{Enabled: true}}, "witan_dns_refusing 0\n" + dns, "[]"},
-		{access{guest: &caller{Enabled: true}}, "witan_dns_refusing 1\n", "[{problem DNS refuses every query at the gateway g: its user"},
+		{onlyV3([]*Member{plain}), "", "[]"},
+		{onlyV3([]*Member{plain, serving}), "", "[{problem DNS refuses every query at serving:"},
+		{onlyV3([]*Member{plain}), refusing, "[{problem DNS refuses every query at the gateway g: the services"},
+		{access{guest: &caller{Enabled: true}}, "witan_dns_refusing 0\n", "[]"},
+		{access{guest: &caller{Enabled: true}}, refusing, "[{problem DNS refuses every query at the gateway g: its user"},
 	} {
 		var f Findings
 		if f.checkRefusingDNS(slices.Concat(tt.access.open, tt.access.locked, tt.access.guarded), tt.access, map[string]string{"g": tt.gateway}); !strings.HasPrefix(fmt.Sprint(f), tt.want) {

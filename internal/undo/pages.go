@@ -116,10 +116,7 @@ func (p *pager) readOne(index uint64, endsSpan bool) (inside *InsideBatchError, 
 			inside = &InsideBatchError{Index: index, Batch: Span{row.First, row.Index}}
 			continue
 		}
-		// Members up to 0.8.0 name all busy keys, even for a write of one key.
-		if row.First < row.Index || slices.ContainsFunc(row.Edits, removesDir) {
-			p.coverage.Busy = append(p.coverage.Busy, page.Busy...)
-		}
+		p.coverage.Busy = append(p.coverage.Busy, page.Busy...)
 		return nil, p.visit(row)
 	}
 	if endsSpan && len(page.Busy) > 0 { // such as the last batch of a large move out of /services

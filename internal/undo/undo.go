@@ -1,6 +1,6 @@
 // Package undo plans the writes that revert earlier changes, for the keys of either API. It is the only copy of those
 // rules: a member runs it against its own store, and witanctl runs it over the public API, which also works with
-// older members and with etcd.
+// etcd.
 //
 // An undo is a three-way merge by value. A key that is as the change left it is reverted, a key that is as it was
 // before needs nothing, and any other key is a conflict. Every write is conditional on the version that was read.

@@ -65,7 +65,7 @@ type KeyState struct {
 }
 
 // Changes returns a page of the changes at and below key, which need not exist any more. Expiring keys and writes
-// of an equal value are left out. It needs witan 0.7.0.
+// of an equal value are left out. Witan only.
 func (c *Client) Changes(ctx context.Context, key string, opts *ChangesOptions) (*ChangePage, error) {
 	o, query := orZero(opts), url.Values{"encoding": {"base64"}}
 	for name, value := range map[string]any{"after": o.After, "index": o.Index, "limit": o.Limit, "values": o.Values, "all": o.All, "quorum": o.Quorum} {
@@ -132,7 +132,7 @@ func (c *Client) callWithKey(ctx context.Context, method, route, key string, que
 	return c.Call(ctx, method, target.String(), nil, out)
 }
 
-// explainMissing words the error for a route that older members lack too.
+// explainMissing words the error for a route that the server lacks, as etcd does.
 func explainMissing(err error, requirement string) error {
 	if e, ok := errors.AsType[*Error](err); ok && e.Status == http.StatusNotFound && e.Code == 0 {
 		e.Message = requirement + ", and the endpoint that responded is older or another server"

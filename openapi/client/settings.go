@@ -15,7 +15,7 @@ import (
 // settingsWait is the length of one long poll. With Timeout, it bounds the wait for a frozen member.
 const settingsWait = silenceLimit
 
-// ErrNoSettings means that the endpoints do not serve /v2/settings.
+// ErrNoSettings means that the endpoint does not serve /v2/settings.
 var ErrNoSettings = errors.New("/v2/settings is unknown to this server: it is etcd, or witan 0.5.0 or older")
 
 // Settings is a directory as it was at one moment. It never has part of a batch.
@@ -76,18 +76,15 @@ func (c *Client) settings(ctx context.Context, dir, view string, o SettingsOptio
 		query.Set("maxStale", o.MaxStale.String())
 	}
 	target := url.URL{Path: "/v2/settings" + CleanKey(dir), RawQuery: query.Encode()}
-	for range c.endpointURLs() {
-		var body settingsBody
-		err := c.Call(ctx, http.MethodGet, target.String(), nil, &body)
-		if err == nil {
-			return body.decode()
-		}
-		if e, ok := errors.AsType[*Error](err); !ok || e.Status != http.StatusNotFound {
-			return nil, err
-		}
-		c.demote(c.endpointURLs()[0]) // during an upgrade, another member may have the route
+	var body settingsBody
+	err := c.Call(ctx, http.MethodGet, target.String(), nil, &body)
+	if e, ok := errors.AsType[*Error](err); ok && e.Status == http.StatusNotFound {
+		return nil, ErrNoSettings
 	}
-	return nil, ErrNoSettings
+	if err != nil {
+		return nil, err
+	}
+	return body.decode()
 }
 
 // settingsBody is a response of /v2/settings.

@@ -14,11 +14,11 @@ func TestFollowSettings(t *testing.T) {
 	t.Parallel()
 	const dir = "/a b?%"
 	member, ctx := witantest.Start(t), testContext(t)
-	old := httptest.NewServer(http.NotFoundHandler())
-	defer old.Close()
-	wantError(t, errorOf(connect(t, old.URL).Settings(ctx, dir, nil)), client.ErrNoSettings)
+	etcd := httptest.NewServer(http.NotFoundHandler())
+	defer etcd.Close()
+	wantError(t, errorOf(connect(t, etcd.URL).Settings(ctx, dir, nil)), client.ErrNoSettings)
 
-	c, step := connect(t, old.URL, member.URL), 0
+	c, step := connect(t, member.URL), 0
 	for s, err := range c.FollowSettings(ctx, dir, &client.SettingsOptions{Hidden: true, MaxStale: time.Minute}) {
 		switch step++; step {
 		case 1:

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -26,7 +25,6 @@ type PutSettingsResult struct {
 	View    string       `json:"view"`  // of the directory after the call, which a dry run leaves as it was
 	Changes []ChangedKey `json:"changes"`
 
-	// Members send these since the release after 0.9.0.
 	Renamed  []RenamedSetting `json:"renamed,omitempty"`
 	Spared   []string         `json:"spared,omitempty"`   // keys that stay because a lock or an election uses them
 	Warnings []string         `json:"warnings,omitempty"` // explanations for a person
@@ -40,7 +38,7 @@ type RenamedSetting struct {
 
 // PutSettings writes a document to a directory as one atomic change, and skips the values that are unchanged.
 // The document must encode as a JSON object: for example a struct, a json.RawMessage, or [Settings.Values].
-// Nested objects and lists become directories, and a list replaces the stored items. It needs a release of witan after 0.8.0.
+// Nested objects and lists become directories, and a list replaces the stored items. Witan only.
 func (c *Client) PutSettings(ctx context.Context, dir string, document any, opts *PutSettingsOptions) (*PutSettingsResult, error) {
 	if err := v2key.CheckWrite(dir); err != nil {
 		return nil, err
@@ -61,16 +59,9 @@ func (c *Client) PutSettings(ctx context.Context, dir string, document any, opts
 		query.Set("view", o.View)
 	}
 	target := url.URL{Path: "/v2/settings" + CleanKey(dir), RawQuery: query.Encode()}
-	var err error
-	for range c.endpointURLs() {
-		var result PutSettingsResult
-		if err = c.Call(ctx, http.MethodPut, target.String(), document, &result); err == nil {
-			return &result, nil
-		}
-		if e, ok := errors.AsType[*Error](err); !ok || e.Status != http.StatusNotFound && e.Status != http.StatusMethodNotAllowed {
-			return nil, err
-		}
-		c.demote(c.endpointURLs()[0]) // during an upgrade, another member may have the route
+	var result PutSettingsResult
+	if err := c.Call(ctx, http.MethodPut, target.String(), document, &result); err != nil {
+		return nil, explainMissing(err, "PUT /v2/settings needs witan 0.9.0 or later")
 	}
-	return nil, fmt.Errorf("PUT /v2/settings needs a release of witan after 0.8.0: %w", err)
+	return &result, nil
 }

@@ -27,7 +27,7 @@ type UndoResult struct {
 	Batches  int          `json:"batches"`            // if there were several, the undo was not atomic
 	Complete bool         `json:"complete"`           // false if some part of the change is not reverted
 	Warnings []string     `json:"warnings,omitempty"` // explanations for a person
-	Notices  []UndoNotice `json:"notices,omitempty"`  // the same for a program; from releases after 0.8.0
+	Notices  []UndoNotice `json:"notices,omitempty"`  // the same for a program
 
 	Skipped  []string `json:"skipped"`  // keys that have changed since
 	Expiring []string `json:"expiring"` // keys that had a TTL, or a directory with a TTL
@@ -48,7 +48,7 @@ type UndoNotice struct {
 }
 
 // Undo reverts what the change with an index did at and below key, and keeps later changes. The key "/" reverts the
-// whole change. [Client.Changes] lists the indexes. It needs a release of witan after 0.7.0.
+// whole change. [Client.Changes] lists the indexes. Witan only.
 //
 // The error is [ErrCompareFailed] if a key has changed since, if an old value is lost, or if the change has moved a
 // value here from outside key. It is [ErrKeyNotFound] if there is no such change, and [ErrHistoryCleared] if it is too
@@ -70,10 +70,8 @@ func (c *Client) Undo(ctx context.Context, key string, index uint64, opts *UndoO
 		"dryRun":      {strconv.FormatBool(o.DryRun)},
 		"skipChanged": {strconv.FormatBool(o.SkipChanged)},
 		"withoutTTL":  {strconv.FormatBool(o.WithoutTTL)},
+		"deleteAdded": {strconv.FormatBool(o.DeleteAdded)},
 		"encoding":    {"base64"},
-	}
-	if o.DeleteAdded { // 0.8.0 rejects the parameter
-		query.Set("deleteAdded", "true")
 	}
 	if o.Partial { // 0.11.0 rejects the parameter
 		query.Set("partial", "true")

@@ -37,7 +37,7 @@ func (s v2) ClusterID(ctx context.Context) (string, error) {
 }
 
 func (s v2) Get(ctx context.Context, key string) (*treefile.Node, error) {
-	r, err := s.client.Get(ctx, key, &client.GetOptions{Quorum: true, Base64: true})
+	r, err := s.client.Get(ctx, key, &client.GetOptions{Quorum: true})
 	if errors.Is(err, client.ErrKeyNotFound) {
 		return nil, nil
 	}
@@ -48,7 +48,7 @@ func (s v2) Get(ctx context.Context, key string) (*treefile.Node, error) {
 }
 
 func (s v2) Walk(ctx context.Context, root string, o WalkOptions, visit func(treefile.Node) error) (uint64, error) {
-	opts := client.GetOptions{Recursive: true, Hidden: o.Hidden, Base64: true, Quorum: true, AtIndex: o.At, Unknown: o.Unknown, Causes: o.Causes}
+	opts := client.GetOptions{Recursive: true, Hidden: o.Hidden, Quorum: true, AtIndex: o.At, Unknown: o.Unknown, Causes: o.Causes}
 	if o.Reached {
 		opts.MinIndex = o.At
 	}
@@ -78,7 +78,7 @@ func nodeOf(n *client.Node) treefile.Node {
 
 func (s v2) Outline(ctx context.Context, root string, o OutlineOptions) ([]*Entry, error) {
 	r, err := s.client.Get(ctx, root, &client.GetOptions{
-		Recursive: true, Sorted: true, Base64: true, Depth: o.Depth, KeysOnly: o.KeysOnly, Hidden: o.Hidden, AtIndex: o.At,
+		Recursive: true, Sorted: true, Depth: o.Depth, KeysOnly: o.KeysOnly, Hidden: o.Hidden, AtIndex: o.At,
 		MinIndex: o.MinIndex, Unknown: o.Unknown,
 	})
 	if err != nil {

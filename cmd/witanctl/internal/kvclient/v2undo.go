@@ -49,7 +49,7 @@ func (s v2) readableRoots(ctx context.Context) (roots []string) {
 }
 
 func (s v2) lookup(ctx context.Context, key string, at uint64) (*treefile.Node, error) {
-	o := client.GetOptions{Quorum: true, Base64: true, Limit: 1, AtIndex: at}
+	o := client.GetOptions{Quorum: true, Limit: 1, AtIndex: at}
 	if at != 0 {
 		o.Unknown = new([]string)
 	}

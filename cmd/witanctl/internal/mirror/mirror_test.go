@@ -52,7 +52,7 @@ func (s server) remove(key string) {
 // tree describes all nodes below dir, with TTLs in hours.
 func (s server) tree(dir string) map[string]string {
 	nodes := map[string]string{}
-	for n, err := range s.List(s.t.Context(), dir, &client.GetOptions{Recursive: true, Hidden: true, Base64: true}) {
+	for n, err := range s.List(s.t.Context(), dir, &client.GetOptions{Recursive: true, Hidden: true}) {
 		if err != nil {
 			return nil
 		}

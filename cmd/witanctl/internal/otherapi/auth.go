@@ -45,8 +45,6 @@ func askAsGuest(ctx context.Context, app *cli.App) (v2, v3 guest, ok bool) {
 	c, err := app.Anonymous().Cluster(ctx)
 	ok = err == nil && c.Peek(ctx, http.MethodGet, "/v2/auth/whoami", nil, &v2) == http.StatusOK &&
 		c.Peek(ctx, http.MethodGet, "/v3/auth/whoami", nil, &v3) == http.StatusOK
-	// 0.3.0 has no such field in v2. Without auth, a guest may read all keys or none.
-	v2.Locked = !v2.Enabled && v2.GuardedBy == "" && len(v2.Permissions.KV.Read) == 0
 	return v2, v3, ok
 }
 

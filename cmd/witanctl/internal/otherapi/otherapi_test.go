@@ -52,11 +52,10 @@ func TestLookUpHasNoCredentials(t *testing.T) {
 	}
 }
 
-// These are the responses of 0.3.0 while only v3 has auth enabled.
-func TestHintAuthKnowsRefusalOfEarlierRelease(t *testing.T) {
+func TestHintAuthNamesTheRefusal(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.WriteString(w, map[string]string{
-			"/v2/auth/whoami": `{"enabled":false,"permissions":{"kv":{"read":[],"write":[]}}}`,
+			"/v2/auth/whoami": `{"enabled":false,"locked":true,"permissions":{"kv":{"read":[],"write":[]}}}`,
 			"/v3/auth/whoami": `{"enabled":true,"locked":false,"permissions":{"read":[],"write":[]}}`,
 		}[r.URL.Path])
 	}))

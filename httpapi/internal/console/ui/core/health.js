@@ -23,7 +23,7 @@ export function watchHealth(banner) {
  * @returns {HTMLElement | undefined}
  */
 function outage(error, last) {
-  if (hasStatus(error, 404, 429)) return undefined; // an older release behind a gateway, or a limit: the server runs
+  if (hasStatus(error, 429)) return undefined; // a limit: the server runs
   const others = (last?.members ?? []).filter((m) => m.id !== last?.self && m.state === "ready" && /^https?:/.test(m.clientURLs[0]));
   const links = others.map((m, i) => [i > 0 && ", ", h("a", { href: `${m.clientURLs[0]}/ui/${location.hash}` }, nameOf(m))]);
   return notice("bad", h("strong", {}, hasStatus(error, 0) ? "No connection. " : "Service unavailable. "), messageOf(error), ". Retrying automatically.",

@@ -114,7 +114,6 @@ async function whoami(api, as, signal) {
     const { enabled, user, method, roles, permissions } = answer;
     return { answered: true, enabled, guardedBy: answer.guardedBy, clusterKey: answer.clusterKey, user, method, roles, permissions: permissions.kv ?? permissions };
   } catch (error) {
-    if (hasStatus(error, 404, 501)) return callers[api]; // a member of an earlier release, behind a gateway
     if (!used || !hasStatus(error, 401)) throw error;
     if (credentials.get(as) === used) {
       credentials.delete(as);

@@ -1,6 +1,5 @@
 // The cluster view: lays out the parts, and draws them again after each report.
 
-import { hasStatus } from "../../core/api.js";
 import { fill, h, redraw } from "../../core/dom.js";
 import { icon } from "../../core/icons.js";
 import { followReports, nameOf } from "../../core/report.js";
@@ -56,7 +55,6 @@ export function mount(root, _params, signal) {
  * @returns {HTMLElement}
  */
 function failure(error, stale, silent) {
-  if (hasStatus(error, 404)) return notice("info", "This member runs an older release that does not report the cluster status. Use witanctl status instead.");
   return stale ? notice("plain", silent && `${nameOf(silent)} is not responding. `, "This is the last known status. It may be out of date.") : errorNotice(error);
 }
 

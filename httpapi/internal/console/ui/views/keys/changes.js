@@ -25,7 +25,7 @@ import { entryOf, readPage } from "./pages.js";
 
 const POLL_SECONDS = 25; // below the idle time-outs of the usual proxies
 const MAX_STALE_SECONDS = 15; // a member that is cut off then fails, instead of reporting no changes
-const NEEDS_LEADER = { "Grpc-Metadata-hasleader": "true" }; // the same in v3, where an older member would reject maxStale
+const NEEDS_LEADER = { "Grpc-Metadata-hasleader": "true" }; // the same in v3
 const PAUSE = 200; // milliseconds between polls, so that a storm arrives in few batches
 const INDEX_CLEARED = 401;
 

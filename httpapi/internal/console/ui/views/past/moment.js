@@ -25,9 +25,7 @@ export async function findMoment(api, dir, text, signal) {
   if (/^[1-9]\d{0,15}$/.test(text)) return { position: Number(text) };
   const query = { atTime: `${text}[${zoneName()}]`, prefix: api === "v3", keysOnly: true, limit: 1, partial: api === "v2" || undefined };
   const { headers } = await send({ path: keyPath(api, dir), query }, signal).catch((error) => (hasStatus(error, 404) ? error : Promise.reject(error)));
-  const time = headers.get("X-Witan-Time");
-  if (!time) throw new Error("This member runs an older release that cannot look up a time. Enter an index instead.");
-  return { position: Number(headers.get(api === "v2" ? "X-Etcd-Index" : "X-Witan-Revision")), time };
+  return { position: Number(headers.get(api === "v2" ? "X-Etcd-Index" : "X-Witan-Revision")), time: headers.get("X-Witan-Time") ?? undefined };
 }
 
 /** @type {(api: Api, moment: Moment) => import("../../core/router.js").Query} with a quorum, a member of v2 that lags catches up first */

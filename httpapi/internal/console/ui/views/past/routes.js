@@ -12,7 +12,7 @@ import { fromBase64, percentEncode, toKey } from "../../core/bytes.js";
  * @typedef {"skipped" | "expiring" | "unknown" | "outside" | "kept"} Omission
  * @typedef {{code: string, text: string, keys: string[]}} Notice
  * @typedef {Record<Omission, string[]> & {changes: Edit[], counts: Record<Edit["action"] | Omission, number>,
- *   complete: boolean, batches: number, wholeIndex?: string, warnings?: string[], notices?: Notice[]}} UndoResult
+ *   complete: boolean, batches: number, wholeIndex?: string, notices?: Notice[]}} UndoResult
  */
 /** @typedef {import("../../core/api.js").Api} Api */
 /** @typedef {import("../../core/api.js").Call} Call */
@@ -49,12 +49,7 @@ export async function request(call, signal) {
   try {
     return await fetchJSON(call, signal);
   } catch (error) {
-    if (hasStatus(error, 404)) {
-      // 0.8.0 gives no reason. In v2 its error code shows that the route exists.
-      throw new Error(error.body.reason === "noChange" || error.body.errorCode
-        ? "This change is not in the history. Changes that affect only keys with a TTL or a lease cannot be undone."
-        : "This member runs an older release that does not support this request, or does not know this change. Use witanctl to list and undo changes.");
-    }
+    if (hasStatus(error, 404)) throw new Error("This change is not in the history. Changes that affect only keys with a TTL or a lease cannot be undone.");
     throw hasStatus(error, 400, 410, 413) && error.body.cause ? new Error(error.body.cause) : error;
   }
 }

@@ -141,8 +141,7 @@ function hasNotice(result, code) {
 }
 
 /** @type {(result: UndoResult) => import("../../core/dom.js").Leaf[]} */
-function warnings({ notices, warnings: texts = [], counts }) {
-  if (!notices) return texts.map((text) => notice("warn", text)); // 0.8.0 sends only these
+function warnings({ notices = [], counts }) {
   return notices.map(({ code, text, keys }) => {
     /** @type {(total: number) => string} */
     const names = (total) => keys.slice(0, MAX_NAMED).map(printable).join(", ") + (total > MAX_NAMED ? ` and ${formatCount(total - MAX_NAMED)} more` : "");

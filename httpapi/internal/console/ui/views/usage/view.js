@@ -1,9 +1,8 @@
 // What fills the cluster and who loads it, as two tabs.
 
-import { hasStatus } from "../../core/api.js";
 import { fill, h, redraw } from "../../core/dom.js";
 import { href } from "../../core/router.js";
-import { errorNotice, linkGroup, notice, pageHeader } from "../../core/widgets.js";
+import { errorNotice, linkGroup, pageHeader } from "../../core/widgets.js";
 import { showApiSwitch } from "../keys/controls.js";
 import { withApi } from "../keys/place.js";
 import { loadCard } from "./load.js";
@@ -19,8 +18,7 @@ export function mount(root, params, signal) {
     life.abort();
     const until = (life = new AbortController()).signal, isLoad = now.tab === "load";
     /** @type {(error?: unknown) => void} */
-    const report = (error) => redraw(problem, hasStatus(error, 404)
-      ? notice("info", "This member runs an older release that does not report usage.") : Boolean(error) && errorNotice(error));
+    const report = (error) => redraw(problem, Boolean(error) && errorNotice(error));
     report();
     if (content.contains(document.activeElement)) root.focus({ preventScroll: true });
     apis.hidden = isLoad;

@@ -51,7 +51,7 @@ export async function* v3Versions(key, signal) {
   }
 }
 
-/** @type {(key: string, revision: number, signal: AbortSignal) => Promise<string | undefined>} unknown before the last compaction, and to an older member */
+/** @type {(key: string, revision: number, signal: AbortSignal) => Promise<string | undefined>} unknown before the last compaction */
 async function timeOf(key, revision, signal) {
   const { headers } = await send({ method: "HEAD", path: keyPath("v3", key), query: { revision } }, signal)
     .catch((error) => (hasStatus(error, 400, 404, 410) ? error : Promise.reject(error))); // the 404 of a deletion has its time
