@@ -2,76 +2,35 @@ package health
 
 import (
 	"cmp"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net/http"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
-	"github.com/witan-kv/witan/internal/clusterkey"
+	"github.com/witan-kv/witan/internal/clienttls"
 	"github.com/witan-kv/witan/internal/pemfile"
 	"github.com/witan-kv/witan/internal/tlserror"
 	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
 // client returns an HTTP client. It ignores HTTP_PROXY, so that a proxy cannot affect the result.
-func (o *options) client() (_ *http.Client, err error) {
-	tlsConfig := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: o.serverName}
-	if err := o.useClusterKey(); err != nil {
+func (o *options) client() (*http.Client, error) {
+	tlsConfig, err := clienttls.Config(clienttls.Options{
+		CAFile: o.caFile, CertFile: o.certFile, KeyFile: o.keyFile, ClusterKey: o.clusterKey,
+		Roots: o.roots, SystemRoots: o.systemRoots, Cert: o.cert,
+		OnlyCAFile: true, // the other CAs may come from settings that the caller has not named
+		KeyUser:    "",   // a probe needs no user
+	})
+	if err != nil {
 		return nil, err
 	}
-	if tlsConfig.RootCAs, err = o.pool(); err != nil {
-		return nil, err
-	}
-	if o.certFile != "" || o.keyFile != "" {
-		if o.cert, err = pemfile.KeyPair(o.certFile, o.keyFile); err != nil {
-			return nil, fmt.Errorf("--cert-file and --key-file: %w", err)
-		}
-	}
-	if o.cert != nil {
-		// Sent even if the server asks for another CA, so that the error names the real fault.
-		tlsConfig.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return o.cert, nil }
-		o.own = o.cert.Leaf
-	}
+	tlsConfig.ServerName = o.serverName
+	o.own = clienttls.Own(tlsConfig)
 	transport := unixsocket.NewTransport(&http.Transport{TLSClientConfig: tlsConfig, DisableKeepAlives: true})
 	return &http.Client{Timeout: o.timeout, Transport: transport}, nil
-}
-
-// pool returns the CAs that verify the endpoints; nil means the system's.
-func (o *options) pool() (pool *x509.CertPool, err error) {
-	switch {
-	case o.caFile != "":
-		if o.roots, _, err = pemfile.Authorities(o.caFile); err != nil {
-			return nil, fmt.Errorf("--ca-file: %s has no certificate: %w", o.caFile, err)
-		}
-	case o.systemRoots:
-		pool, _ = x509.SystemCertPool() // a container may have none
-	}
-	for _, ca := range o.roots {
-		pool = cmp.Or(pool, x509.NewCertPool())
-		pool.AddCert(ca)
-	}
-	return pool, nil
-}
-
-// useClusterKey trusts the CAs of the cluster key, if there is one. For members that require a
-// certificate, it signs one that names no user.
-func (o *options) useClusterKey() error {
-	if err := clusterkey.CheckPath(o.clusterKey); err != nil || o.clusterKey == "" {
-		return err
-	}
-	key, err := config.ReadClusterKey(o.clusterKey)
-	if err != nil {
-		return err
-	}
-	o.roots = append(o.roots, key.Clients.Trusted()...)
-	o.cert, err = key.Clients.Issue(clusterkey.User(""), time.Now(), clusterkey.Skew)
-	return err
 }
 
 // useClientVariables adds the TLS files that witanctl would use. They may be meant for another

@@ -5,10 +5,9 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net/http"
 
-	"github.com/witan-kv/witan/internal/pemfile"
+	"github.com/witan-kv/witan/internal/clienttls"
 	"github.com/witan-kv/witan/internal/tlserror"
 	"github.com/witan-kv/witan/internal/unixsocket"
 )
@@ -18,43 +17,17 @@ func (c Connection) loadTLS(app *App) (*tls.Config, error) {
 	if c.CAFile+c.CertFile+c.KeyFile+c.ClusterKey+c.DiscoverySRV == "" && !c.RequireTLS && !c.InsecureSkipVerify {
 		return nil, nil
 	}
-	config := &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: c.InsecureSkipVerify} //nolint:gosec // the user asks for it by name
+	config, err := clienttls.Config(clienttls.Options{
+		CAFile: c.CAFile, CertFile: c.CertFile, KeyFile: c.KeyFile, ClusterKey: c.ClusterKey, KeyUser: "root",
+		Skipped: func(err error) { app.Warnf("Warning: an entry of %s is skipped: %v", c.CAFile, err) },
+	})
+	if err != nil {
+		return nil, err
+	}
+	config.InsecureSkipVerify = c.InsecureSkipVerify
 	if !c.InsecureDiscovery {
 		// DNS is not authenticated, so the certificate must be for the domain that the user named.
 		config.ServerName = c.DiscoverySRV
-	}
-	if c.CAFile != "" {
-		cas, skipped, err := pemfile.Authorities(c.CAFile)
-		if _, unread := errors.AsType[*fs.PathError](err); unread {
-			return nil, err // it names the file, in etcdctl's words
-		} else if err != nil {
-			return nil, fmt.Errorf("--ca-file: %s has no certificate: %w", c.CAFile, err)
-		}
-		for _, err := range skipped {
-			app.Warnf("Warning: an entry of %s is skipped: %v", c.CAFile, err)
-		}
-		config.RootCAs = pemfile.Pool(cas)
-	}
-	if c.ClusterKey != "" {
-		if err := c.useClusterKey(config); err != nil {
-			return nil, err
-		}
-	}
-	if (c.CertFile == "") != (c.KeyFile == "") {
-		return nil, errors.New("--cert-file and --key-file are needed together")
-	}
-	if c.CertFile != "" {
-		// Read for each connection: a long watch outlives a short-lived certificate.
-		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			pair, err := pemfile.KeyPair(c.CertFile, c.KeyFile)
-			if err != nil {
-				return nil, fmt.Errorf("%s, %s: %w", c.CertFile, c.KeyFile, err)
-			}
-			return pair, nil
-		}
-		if _, err := config.GetClientCertificate(nil); err != nil {
-			return nil, err
-		}
 	}
 	return config, nil
 }
@@ -70,13 +43,7 @@ func (t explainingTransport) RoundTrip(req *http.Request) (*http.Response, error
 	if err == nil || !unixsocket.Secure(req.URL) {
 		return resp, err
 	}
-	var own *x509.Certificate
-	if t.config != nil && t.config.GetClientCertificate != nil {
-		if pair, err := t.config.GetClientCertificate(nil); err == nil {
-			own = pair.Leaf
-		}
-	}
-	err = tlserror.AtClient(err, own)
+	err = tlserror.AtClient(err, clienttls.Own(t.config))
 	needsDomain := t.config != nil && t.config.ServerName != ""
 	if _, wrongName := errors.AsType[x509.HostnameError](err); wrongName && needsDomain {
 		err = fmt.Errorf("%w; add the domain of --discovery-srv to the certificate, or trust DNS with --insecure-discovery", err)
