@@ -51,7 +51,7 @@ func runStory(t *testing.T, c client, kind procs.Kind, control outcomes) outcome
 		endpoints = append(endpoints, r.url(m))
 	}
 	r.program = startProgram(t, c.command,
-		"STORY_ENDPOINTS="+strings.Join(endpoints, ","), "STORY_CA_FILE="+r.cluster.caFile, "STORY_PASSWORD="+password)
+		"STORY_ENDPOINTS="+strings.Join(endpoints, ","), "STORY_CA_FILE="+r.cluster.CAFile, "STORY_PASSWORD="+password)
 
 	r.tell()
 
@@ -74,7 +74,7 @@ func (r *run) url(m *procs.Member) string {
 	if r.client.withoutTLS {
 		return m.Client
 	}
-	return r.cluster.tlsURLs[m]
+	return r.cluster.TLSURLs[m]
 }
 
 // step performs a step and checks its outcome. A gap is performed too, so the test fails when the gap has closed.

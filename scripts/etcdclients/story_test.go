@@ -85,7 +85,7 @@ func (r *run) crossCompaction() {
 // crossFailure kills the leader while the program watches a key and holds a lock. A library that takes several
 // endpoints reconnects until its watch is on that member. The others use the follower that the test names.
 func (r *run) crossFailure() (killed *procs.Member) {
-	r.cluster.catchUp() // or the new watch could receive the last news again
+	r.cluster.CatchUp() // or the new watch could receive the last news again
 	leader, id := r.cluster.leader()
 	follower := r.cluster.Members[(leader.ID+1)%len(r.cluster.Members)]
 	r.step("prepare-failure", "ready", strconv.FormatUint(id, 10), r.url(follower))

@@ -39,7 +39,7 @@ func TestSeaweedFS(t *testing.T) {
 	onBothServers(t, filerPrefix, func(t *testing.T, s *site) {
 		w := newWeed(t)
 		writeFile(t, filepath.Join(w.dir, "filer.toml"),
-			fmt.Sprintf(filerConfig, s.addresses(), appUser, appPassword, filerPrefix, s.caFile))
+			fmt.Sprintf(filerConfig, s.addresses(), appUser, appPassword, filerPrefix, s.CAFile))
 		w.Child = launch.ForTest(t, w.command())
 
 		var kept []string
@@ -57,8 +57,8 @@ func TestSeaweedFS(t *testing.T) {
 		w.Restart(t, w.command())
 		for _, dir := range kept {
 			eventually(t, func() error { return w.checkFiles(dir) })
-			s.asRoot(t, func(ctx context.Context, c *clientv3.Client) error {
-				response, err := c.Get(ctx, filerPrefix+dir+"\x00", clientv3.WithPrefix(), clientv3.WithCountOnly())
+			s.Retry(t, func(ctx context.Context) error {
+				response, err := s.Root.Get(ctx, filerPrefix+dir+"\x00", clientv3.WithPrefix(), clientv3.WithCountOnly())
 				if err == nil && response.Count != int64(len(fileNames)) {
 					err = fmt.Errorf("%s has %d keys, want %d", dir, response.Count, len(fileNames))
 				}

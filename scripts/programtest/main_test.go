@@ -17,11 +17,10 @@ import (
 
 	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/scripts/internal/sandbox"
+	"github.com/witan-kv/witan/scripts/internal/testcluster"
 )
 
 var (
-	witanBinary   = flag.String("witan", "", "the witan `binary`")
-	etcdBinary    = flag.String("etcd", "", "the `binary` of etcd 3.7")
 	patroniVenv   = flag.String("patroni", "", "the `directory` of the virtual environment that has Patroni")
 	traefikBinary = flag.String("traefik", "", "Traefik's `binary`")
 	weedBinary    = flag.String("weed", "", "SeaweedFS's `binary`")
@@ -34,18 +33,13 @@ const patience = 2 * time.Minute
 // requireSetUp skips a test that make programs did not start, because the programs are then not installed.
 func requireSetUp(t *testing.T) {
 	t.Helper()
-	if *witanBinary == "" {
+	if *weedBinary == "" {
 		t.Skip("run it with make programs")
 	}
 	must(t, sandbox.CheckOnlyLoopback())
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = testcluster.Must
 
 func eventually(t *testing.T, check func() error) {
 	t.Helper()

@@ -13,8 +13,6 @@ import (
 	"syscall"
 	"testing"
 
-	clientv3 "go.etcd.io/etcd/client/v3"
-
 	"github.com/witan-kv/witan/internal/testutil/freeport"
 	"github.com/witan-kv/witan/internal/testutil/launch"
 )
@@ -85,8 +83,8 @@ func TestPatroni(t *testing.T) {
 
 // leaderKeyCreated returns the revision at which Patroni's leader key was created, or 0 if there is none.
 func leaderKeyCreated(t *testing.T, s *site) (revision int64) {
-	s.asRoot(t, func(ctx context.Context, c *clientv3.Client) error {
-		response, err := c.Get(ctx, "/service/shop/leader")
+	s.Retry(t, func(ctx context.Context) error {
+		response, err := s.Root.Get(ctx, "/service/shop/leader")
 		if err == nil && len(response.Kvs) > 0 {
 			revision = response.Kvs[0].CreateRevision
 		}
@@ -107,7 +105,7 @@ func startPatroni(t *testing.T, s *site, name string) *patroni {
 	must(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(home) })
 	p := &patroni{home: home, api: freeport.Address(t), database: freeport.Address(t)}
-	ca, err := os.ReadFile(s.caFile)
+	ca, err := os.ReadFile(s.CAFile)
 	must(t, err)
 	writeFile(t, filepath.Join(home, "ca.crt"), string(ca))
 	writeFile(t, filepath.Join(home, "patroni.yml"),

@@ -21,6 +21,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
+	"github.com/witan-kv/witan/scripts/internal/testcluster"
 )
 
 // A signature covers the path, so this one has characters that clients and servers tend to encode differently.
@@ -195,7 +196,7 @@ func randomText(size int) string {
 
 // newMember returns the only member of a cluster, which is not started.
 func newMember(t *testing.T) *procs.Member {
-	return newCluster(t, procs.Config{Kind: procs.Witan, Binary: *witanBinary, Members: 1, Groups: 1, Dir: t.TempDir()}).Members[0]
+	return testcluster.New(t, procs.Config{Kind: procs.Witan, Binary: testcluster.Binary(t, procs.Witan), Members: 1, Groups: 1, Dir: t.TempDir()}).Members[0]
 }
 
 func start(t *testing.T, m *procs.Member) {
@@ -211,7 +212,7 @@ func connect(t *testing.T, m *procs.Member) *clientv3.Client {
 }
 
 func witan(t *testing.T, secret string, args ...string) *exec.Cmd {
-	cmd := command(t.TempDir(), *witanBinary, args...)
+	cmd := command(t.TempDir(), testcluster.Binary(t, procs.Witan), args...)
 	cmd.Env = append(cmd.Env, "AWS_ACCESS_KEY_ID="+accessKey, "AWS_SECRET_ACCESS_KEY="+secret)
 	return cmd
 }

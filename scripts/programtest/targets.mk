@@ -15,6 +15,6 @@ PROGRAMS := $(PATRONI) $(TRAEFIK) $(SEAWEEDFS) $(RCLONE)
 
 .PHONY: programs
 programs: build bin/test/etcd-3.7 $(PROGRAMS:=/installed) ## run Patroni, Traefik and SeaweedFS on witan and etcd, and back up to SeaweedFS's S3; needs root and micromamba
-	$(QUICK_BUILD) go test -count=1 -tags e2e -vet=off -v -timeout 40m $(WITHOUT_NETWORK) ./scripts/programtest \
-	  -witan "$(CURDIR)/bin/witan" -etcd "$(CURDIR)/bin/test/etcd-3.7" -patroni "$(CURDIR)/$(PATRONI)" \
+	WITANTEST_BIN="$(CURDIR)/bin" $(QUICK_BUILD) go test -count=1 -tags e2e -vet=off -v -timeout 40m $(WITHOUT_NETWORK) ./scripts/programtest \
+	  -patroni "$(CURDIR)/$(PATRONI)" \
 	  -traefik "$(CURDIR)/$(TRAEFIK)/bin/traefik" -weed "$(CURDIR)/$(SEAWEEDFS)/bin/weed" -rclone "$(CURDIR)/$(RCLONE)/bin/rclone" $(ARGS)

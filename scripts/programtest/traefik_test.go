@@ -24,7 +24,7 @@ func TestTraefik(t *testing.T) {
 		launch.ForTest(t, command(t.TempDir(), *traefikBinary,
 			"--global.checkNewVersion=false", "--global.sendAnonymousUsage=false", "--log.level=INFO",
 			"--entryPoints.web.address="+address, "--providers.providersThrottleDuration=100ms",
-			"--providers.etcd.endpoints="+s.addresses(), "--providers.etcd.tls.ca="+s.caFile,
+			"--providers.etcd.endpoints="+s.addresses(), "--providers.etcd.tls.ca="+s.CAFile,
 			"--providers.etcd.username="+appUser, "--providers.etcd.password="+appPassword))
 		eventually(t, func() error { return expectBody("http://"+address+"/stable", "blue") })
 
@@ -32,8 +32,8 @@ func TestTraefik(t *testing.T) {
 			name := fmt.Sprint("app", round)
 			url := "http://" + address + "/" + name
 			var lease clientv3.LeaseID
-			s.asRoot(t, func(ctx context.Context, c *clientv3.Client) error {
-				granted, err := c.Grant(ctx, 600)
+			s.Retry(t, func(ctx context.Context) error {
+				granted, err := s.Root.Grant(ctx, 600)
 				if err == nil {
 					lease = granted.ID
 				}
@@ -45,7 +45,7 @@ func TestTraefik(t *testing.T) {
 			s.commit(t, putRoute(name, green, clientv3.WithLease(lease))...)
 			eventually(t, func() error { return expectBody(url, "green") })
 
-			_, err := s.root.Revoke(patientContext(t), lease)
+			_, err := s.Root.Revoke(patientContext(t), lease)
 			must(t, err)
 			eventually(t, func() error { return expectStatus(http.MethodGet, url, "", http.StatusNotFound) })
 			must(t, expectBody("http://"+address+"/stable", "blue"))
