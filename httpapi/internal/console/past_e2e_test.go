@@ -77,6 +77,27 @@ func TestE2EBringBack(t *testing.T) {
 	})
 }
 
+func TestE2ERollbackSparesAChangedDirectory(t *testing.T) {
+	t.Parallel()
+	url := witantest.Start(t).URL
+	put := func(keyAndQuery string) { send(t, http.MethodPut, url+"/v2/keys/app/"+keyAndQuery, "") }
+	put("color?value=blue")
+	p := newPage(t, url)
+	p.expectStatus(http.StatusPreconditionFailed)
+	then := p.moment()
+	put("color?value=red")
+	put("jobs?dir=true")
+	p.open("#/past?dir=/app&api=v2&at=" + escapeAll(then))
+	p.click("Roll back…")
+	dialog := p.within("dialog")
+	dialog.see("1 overwritten")
+	send(t, http.MethodDelete, url+"/v2/keys/app/jobs?dir=true", "")
+	put("jobs?dir=true")
+	dialog.click("Roll back")
+	dialog.see("Skipped: /app/jobs")
+	valueStore{t, url, "v2"}.holds("/app/color", "blue")
+}
+
 func TestE2EBringBackBeyondTheHistory(t *testing.T) {
 	t.Parallel()
 	url := witantest.Start(t, "--event-history", "1").URL

@@ -20,6 +20,7 @@ import { readSubtree } from "./subtree.js";
 // Of one request. They are below the server's defaults, and a request that a server rejects is halved.
 const MOST_CHANGES = { v2: 500, v3: 128 };
 const MOST_BYTES = 512 << 10;
+const MOST_PARTS = 128; // of a key in a batch of v2
 
 const MOST_NAMED = 10;
 
@@ -154,19 +155,25 @@ async function grant({ lease, ttl }) {
 }
 
 /** @type {(api: Api, change: Change) => Call[]} a plain write takes a larger value than a batch does */
-function callsFor(api, { key, dir, value, old, ttl, lease, remove }) {
+function callsFor(api, change) {
+  const { key, dir, value, old, ttl, lease, remove } = change;
+  const isDeep = key.split("/").length - 1 > MOST_PARTS;
+  if (dir && old && !isDeep) return [batchOf([change])]; // only a batch can check the index of a directory
   if (remove && old) return dir ? [{ method: "DELETE", path: keyPath(api, key), query: { dir } }] : deleteCalls(api, key, old);
   return dir ? [{ method: "PUT", path: keyPath(api, key), query: { dir, ttl, prevExist: String(Boolean(old)) } }] : putCalls(api, key, value, old, { ttl, lease });
 }
 
 /** @type {(changes: Change[]) => Call} */
 function batchOf(changes) {
-  const ops = changes.map(({ key, dir, value, old, ttl, remove }) => {
-    if (dir) return { op: remove ? "delete" : old ? "update" : "create", key, dir, ttl };
-    if (remove) return { op: "compareAndDelete", key, prevIndex: old?.index };
-    return { op: old ? "compareAndSwap" : "create", key, value: toBase64(value), ttl, prevIndex: old?.index };
-  });
-  return { method: "POST", path: "v2/batch", query: { encoding: "base64" }, json: { ops } };
+  return { method: "POST", path: "v2/batch", query: { encoding: "base64" }, json: { ops: changes.flatMap(opsOf) } };
+}
+
+/** @type {(change: Change) => object[]} as Step.Ops in internal/undo/batch.go */
+function opsOf({ key, dir, value, old, ttl, remove }) {
+  if (!old) return [dir ? { op: "create", key, dir, ttl } : { op: "create", key, value: toBase64(value), ttl }];
+  const prevIndex = old.index;
+  if (dir) return [{ op: "check", key, prevIndex }, { op: remove ? "delete" : "update", key, dir, ttl }];
+  return [remove ? { op: "compareAndDelete", key, prevIndex } : { op: "compareAndSwap", key, value: toBase64(value), ttl, prevIndex }];
 }
 
 /** @type {(changes: Change[]) => Call} */
