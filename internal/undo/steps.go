@@ -5,9 +5,6 @@ import (
 	"strings"
 )
 
-// maxImpliedDepth is the depth up to which the store creates the missing parents of a key.
-const maxImpliedDepth = 128
-
 // Step adds, replaces or removes one node, on the condition that it still has the index of Old.
 //
 // Turning a key into a directory or back takes two adjacent steps. They belong into the same batch, because a later
@@ -31,6 +28,9 @@ func (s Step) Key() string {
 	}
 	return s.Old.Key
 }
+
+// Destroys reports whether the step removes a node or overwrites a different value.
+func (s Step) Destroys() bool { return s.Old != nil && (s.New == nil || s.New.Value != s.Old.Value) }
 
 // steps orders the writes. Parents are written before their children and removed after them. Removals come last
 // unless they are in the way, so that the interrupted undo of a move leaves two copies and not none.
@@ -81,7 +81,7 @@ func (p *present) subtree(i int) []*entry {
 // isImplied reports whether restoring what is below the missing node at position i creates that node too.
 func (p *present) isImplied(i int) bool {
 	dir := p.entries[i]
-	return dir.edit.Old.Dir && strings.Count(dir.key, "/") < maxImpliedDepth &&
+	return dir.edit.Old.Dir && strings.Count(dir.key, "/") < MaxDepth &&
 		slices.ContainsFunc(p.subtree(i)[1:], func(en *entry) bool { return en.verdict == revert })
 }
 

@@ -14,6 +14,7 @@
 //	present.go    the present state of their keys
 //	plan.go       the rules
 //	steps.go      the order of the writes
+//	batch.go      their operations, and how many fit into a batch
 package undo
 
 import (
@@ -84,10 +85,10 @@ type Coverage struct {
 // Node is a version of a key or a directory.
 type Node struct {
 	Key   string
-	Value string
+	Value string // any bytes
 	Dir   bool
-	TTL   int64 // at least 1 if the node has a TTL
-	Lease int64
+	TTL   int64  // seconds left, and at least 1 if the node has a TTL
+	Lease int64  // only in v3
 	Index uint64 // modifiedIndex, or mod_revision
 }
 

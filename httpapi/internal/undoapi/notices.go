@@ -45,7 +45,7 @@ func (r *Run) notices() (list []notice) {
 		"A range leaves %s alone, apart from any settings there. To revert the rest, name the directory of the queue or topic.", strings.Join(change.Spared, " and "))
 	warn(len(r.batches) > 1, "notAtomic", nil,
 		"The undo took %d batches, so it was not atomic.", len(r.batches))
-	warn(r.dryRun && len(r.made) > 0 && r.keys.Fit(r.made) < len(r.made), "notAtomic", nil,
+	warn(r.dryRun && r.keys.Limits().Fit(r.made) < len(r.made), "notAtomic", nil,
 		"The undo will probably take several batches, and then it is not atomic.")
 	return list
 }

@@ -22,8 +22,8 @@ type Keyspace interface {
 	undo.Source
 	// Check returns the error for the first step that the caller's permissions or the member's limits do not allow.
 	Check(ctx context.Context, steps []undo.Step) error
-	// Fit returns how many of the first steps probably fit into one batch, and at least one.
-	Fit(steps []undo.Step) int
+	// Limits returns the size of a batch that will probably be accepted.
+	Limits() undo.Limits
 	// Write makes all steps or none, and returns the indexes of their events. It may fail with ErrRaced or ErrSplit.
 	Write(ctx context.Context, steps []undo.Step) (undo.Span, error)
 }
@@ -31,7 +31,7 @@ type Keyspace interface {
 var (
 	// ErrRaced means that the condition of a step has failed.
 	ErrRaced = errors.New("a key was changed after it was read")
-	// ErrSplit means that a batch was too large, and that Keyspace.Fit will now choose a smaller one.
+	// ErrSplit means that a batch was too large, and that Keyspace.Limits are now lower.
 	ErrSplit = errors.New("the batch must be split")
 )
 
@@ -113,13 +113,11 @@ func (r *Run) Do(ctx context.Context) (err error) {
 // write makes steps until a batch fails, and returns those that are left.
 func (r *Run) write(ctx context.Context, steps []undo.Step) (left []undo.Step, _ error) {
 	for len(steps) > 0 {
-		n := r.keys.Fit(steps)
-		if n < len(steps) || len(r.batches) > 0 {
-			n = min(n, maxSplitSteps)
+		limits := r.keys.Limits()
+		if len(r.batches) > 0 || limits.Fit(steps) < len(steps) {
+			limits.Steps = min(limits.Steps, maxSplitSteps)
 		}
-		if 1 < n && n < len(steps) && steps[n-1].Key() == steps[n].Key() { // see undo.Step
-			n--
-		}
+		n := limits.Fit(steps)
 		events, err := r.keys.Write(ctx, steps[:n])
 		if errors.Is(err, ErrSplit) {
 			continue

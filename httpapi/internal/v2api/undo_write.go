@@ -11,34 +11,23 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-const (
-	unlimitedSteps = math.MaxInt
-	// maxReplacedBytes stays below the 16 MiB that a batch may touch, for which an old value counts more than once.
-	maxReplacedBytes = 4 << 20
-)
+const unlimitedSteps = math.MaxInt
 
-// appendOps appends the operations of a step. A directory is removed only if it is empty, so a key that was added to
-// it meanwhile fails the batch.
+var storeOps = map[undo.OpKind]store.Op{
+	undo.OpCheck:            store.OpCheck,
+	undo.OpCreate:           store.OpCreate,
+	undo.OpUpdate:           store.OpUpdate,
+	undo.OpCompareAndSwap:   store.OpCompareAndSwap,
+	undo.OpDelete:           store.OpDelete,
+	undo.OpCompareAndDelete: store.OpCompareAndDelete,
+}
+
+// appendOps appends the operations of a step. The steps that a member plans write no TTL.
 func appendOps(ops []store.Command, s undo.Step) []store.Command {
-	key := store.ParseKey(s.Key())
-	switch {
-	case s.Implied:
-		return ops
-	case s.Old == nil:
-		if s.Requires != "" {
-			ops = append(ops, store.Command{Op: store.OpCheck, Key: store.ParseKey(s.Requires)})
-		}
-		return append(ops, store.Command{Op: store.OpCreate, Key: key, Value: s.New.Value, Dir: s.New.Dir})
-	case s.Old.Dir:
-		ops = append(ops, store.Command{Op: store.OpCheck, Key: key, PrevIndex: s.Old.Index})
-		if s.New == nil {
-			return append(ops, store.Command{Op: store.OpDelete, Key: key, Dir: true})
-		}
-		return append(ops, store.Command{Op: store.OpUpdate, Key: key, Dir: true})
-	case s.New == nil:
-		return append(ops, store.Command{Op: store.OpCompareAndDelete, Key: key, PrevIndex: s.Old.Index})
+	for _, op := range s.Ops() {
+		ops = append(ops, store.Command{Op: storeOps[op.Kind], Key: store.ParseKey(op.Key), Value: op.Value, Dir: op.Dir, PrevIndex: op.PrevIndex})
 	}
-	return append(ops, store.Command{Op: store.OpCompareAndSwap, Key: key, Value: s.New.Value, PrevIndex: s.Old.Index})
+	return ops
 }
 
 // Check implements undoapi.Keyspace.
@@ -74,27 +63,12 @@ func (s *Server) checkLimits(ops []store.Command) error {
 	return nil
 }
 
-// Fit implements undoapi.Keyspace.
-func (k *undoKeys) Fit(steps []undo.Step) int {
-	var scratch [2]store.Command
-	var ops, bytes, replaced int
-	top := store.ParseKey(steps[0].Key()).First()
-	for i, s := range steps {
-		ops += len(appendOps(scratch[:0], s))
-		bytes += len(s.Key())
-		if s.New != nil {
-			bytes += len(s.New.Value)
-		}
-		if s.Old != nil {
-			replaced += len(s.Old.Value)
-		}
-		key := store.ParseKey(s.Key())
-		full := i == k.maxSteps || ops > store.MaxBatchOps || bytes > k.config.MaxBatchBytes || replaced > maxReplacedBytes
-		if full || key.Depth() > store.MaxDepth || k.grouped && key.First() != top {
-			return max(i, 1)
-		}
-	}
-	return len(steps)
+// Limits implements undoapi.Keyspace.
+func (k *undoKeys) Limits() undo.Limits {
+	limits := undo.BatchLimits(k.config.MaxBatchBytes, 0)
+	limits.Steps = k.maxSteps
+	limits.OneGroup = k.grouped
+	return limits
 }
 
 // Write implements undoapi.Keyspace.

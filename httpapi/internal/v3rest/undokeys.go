@@ -15,13 +15,9 @@ import (
 	"github.com/witan-kv/witan/internal/v3kv"
 )
 
-// The size of an undo's transactions. Lower limits of the member are found by halving, so maxTxnOps is a power of two
+// maxTxnOps bounds an undo's transactions. A lower limit of the member is found by halving, so this is a power of two
 // times the default of --max-txn-ops.
-const (
-	maxTxnOps   = 1024
-	maxTxnBytes = 1 << 20
-	txnOpBytes  = 64 // more than a compare and a put need, apart from keys and value
-)
+const maxTxnOps = 1024
 
 // undoKeys implements undoapi.Keyspace for one request.
 type undoKeys struct {
@@ -115,20 +111,8 @@ func (k *undoKeys) Check(_ context.Context, steps []undo.Step) error {
 	return nil
 }
 
-// Fit implements undoapi.Keyspace.
-func (k *undoKeys) Fit(steps []undo.Step) int {
-	bytes := 0
-	for i, s := range steps {
-		bytes += txnOpBytes + 2*len(s.Key())
-		if s.New != nil {
-			bytes += len(s.New.Value)
-		}
-		if i == k.maxOps || bytes > maxTxnBytes {
-			return max(i, 1)
-		}
-	}
-	return len(steps)
-}
+// Limits implements undoapi.Keyspace.
+func (k *undoKeys) Limits() undo.Limits { return undo.TxnLimits(k.maxOps) }
 
 // Write implements undoapi.Keyspace.
 func (k *undoKeys) Write(ctx context.Context, steps []undo.Step) (undo.Span, error) {
@@ -152,10 +136,7 @@ func txnOf(steps []undo.Step) *pb.TxnRequest {
 	txn := &pb.TxnRequest{}
 	for _, s := range steps {
 		key := []byte(s.Key())
-		unchanged := &pb.Compare_ModRevision{} // 0 for a key that does not exist
-		if s.Old != nil {
-			unchanged.ModRevision = int64(s.Old.Index)
-		}
+		unchanged := &pb.Compare_ModRevision{ModRevision: s.ModRevision()}
 		op := &pb.RequestOp{}
 		if s.New == nil {
 			op.Request = &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: key}}

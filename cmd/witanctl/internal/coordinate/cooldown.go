@@ -16,6 +16,7 @@ import (
 	"github.com/witan-kv/witan/internal/contender"
 	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/internal/timefmt"
+	"github.com/witan-kv/witan/internal/undo"
 	"github.com/witan-kv/witan/openapi/client/recipe"
 )
 
@@ -153,7 +154,7 @@ func (h *holder) startCooldown(ctx context.Context, lease heldLease) error {
 func (h *holder) createMark(ctx context.Context, own *treefile.Node) error {
 	bounded, cancel := h.app.Bounded(ctx)
 	defer cancel()
-	err := kvclient.ApplyAtomically(bounded, h.cooldown.keys, slices.Values([]kvclient.Change{{New: own}}))
+	err := kvclient.ApplyAtomically(bounded, h.cooldown.keys, slices.Values([]undo.Step{{New: own}}))
 	if err == nil {
 		return nil
 	}

@@ -32,14 +32,14 @@ func (e *SkippedError) Unwrap() error { return e.error }
 // skipper sends batches without the keys that others have changed.
 type skipper struct {
 	client  Client
-	maySkip func(Change) bool
+	maySkip func(undo.Step) bool
 	wrote   func(undo.Span)
 	changed map[string]bool
 	skipped SkippedError
 }
 
 // send makes the changes of a batch that meet no conflict, atomically, and returns their number.
-func (s *skipper) send(ctx context.Context, batch []Change) (made int, _ error) {
+func (s *skipper) send(ctx context.Context, batch []undo.Step) (made int, _ error) {
 	for range maxResends {
 		rest := slices.DeleteFunc(slices.Clone(batch), s.skips)
 		events, err := s.client.send(ctx, rest, Guard{})
@@ -58,7 +58,7 @@ func (s *skipper) send(ctx context.Context, batch []Change) (made int, _ error) 
 			return 0, err
 		}
 		conflict, _ := errors.AsType[conflictError](err)
-		i := slices.IndexFunc(rest, func(c Change) bool { return len(rest) == 1 || c.Key() == conflict.key })
+		i := slices.IndexFunc(rest, func(c undo.Step) bool { return len(rest) == 1 || c.Key() == conflict.key })
 		if i < 0 { // smaller batches find the key
 			break
 		}
@@ -74,7 +74,7 @@ func (s *skipper) send(ctx context.Context, batch []Change) (made int, _ error) 
 
 // skips reports whether c has met a conflict, or writes below a node of v2 that has. That node may still be a key,
 // or a directory that has expired and would come back without its TTL.
-func (s *skipper) skips(c Change) bool {
+func (s *skipper) skips(c undo.Step) bool {
 	if len(s.changed) > 0 && c.New != nil && s.client.Layout() == treefile.V2 {
 		for dir := path.Dir(c.Key()); dir != "/"; dir = path.Dir(dir) {
 			if s.changed[dir] {

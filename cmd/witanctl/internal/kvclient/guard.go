@@ -44,20 +44,20 @@ type Prefix struct {
 
 // applyWhole makes all changes in one batch, under the first guard that the server can check. It returns ErrTooLarge
 // if they need several batches.
-func applyWhole(ctx context.Context, s Client, changes iter.Seq[Change], guards []Guard) (done int, _ error) {
+func applyWhole(ctx context.Context, s Client, changes iter.Seq[undo.Step], guards []Guard) (done int, _ error) {
 	limits := s.limits()
-	var batch []Change
+	var batch []undo.Step
 	written := 0
 	for c := range changes {
 		batch = append(batch, c)
 		if !c.Implied {
 			written++
 		}
-		if written > limits.maxOps {
+		if written > limits.Ops {
 			return 0, ErrTooLarge
 		}
 	}
-	if limits.fit(batch, limits.maxOps) < len(batch) {
+	if limits.Fit(batch) < len(batch) {
 		return 0, ErrTooLarge
 	}
 	for i, guard := range guards {
@@ -92,7 +92,7 @@ func (g Guard) ops() []client.Op {
 func (s v2) sendGuarded(ctx context.Context, guard Guard, changes []client.Op) (undo.Span, error) {
 	guards := guard.ops()
 	ops := slices.Concat(guards, changes)
-	if uncounted := min(len(guard.Prefixes), 1); len(ops)-uncounted > maxBatchOps {
+	if uncounted := min(len(guard.Prefixes), 1); len(ops)-uncounted > undo.MaxBatchOps {
 		return undo.Span{}, ErrTooLarge
 	}
 	r, err := s.client.Batch(ctx, ops...)

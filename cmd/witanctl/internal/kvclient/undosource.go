@@ -75,7 +75,7 @@ func (s undoSource) History(ctx context.Context, q undo.Query, visit func(change
 
 func (s undoSource) Walk(ctx context.Context, root string, visit func(undo.Node)) error {
 	_, err := s.client.Walk(ctx, root, WalkOptions{Hidden: true, OrKey: true, Whole: true}, func(n treefile.Node) error {
-		visit(undo.Node(n))
+		visit(n)
 		return nil
 	})
 	if IsMissing(err) {
@@ -85,8 +85,7 @@ func (s undoSource) Walk(ctx context.Context, root string, visit func(undo.Node)
 }
 
 func (s undoSource) Lookup(ctx context.Context, key string, at uint64) (*undo.Node, error) {
-	n, err := s.client.lookup(ctx, key, at)
-	return (*undo.Node)(n), err
+	return s.client.lookup(ctx, key, at)
 }
 
 func (undoSource) IsDenied(err error) bool { return IsDenied(err) }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/undo"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -20,7 +21,7 @@ import (
 // unreachedIndex is a prevIndex that no key has.
 const unreachedIndex = math.MaxInt64
 
-func (s v2) check(ctx context.Context, changes iter.Seq[Change]) error {
+func (s v2) check(ctx context.Context, changes iter.Seq[undo.Step]) error {
 	var largest Largest
 	for change := range changes {
 		if change.New != nil && !change.Implied {
@@ -41,7 +42,7 @@ type Largest struct {
 
 // Add takes a node that is going to be written.
 func (l *Largest) Add(n treefile.Node) {
-	for i, size := range [...]int{len(n.Value), formBytes(n.Value), len(n.Key), depth(n.Key)} {
+	for i, size := range [...]int{len(n.Value), formBytes(n.Value), len(n.Key), strings.Count(n.Key, "/")} {
 		if size > l.sizes[i] {
 			l.nodes[i], l.sizes[i] = n, size
 		}
@@ -78,17 +79,19 @@ func conditionFailed(err error) bool {
 }
 
 // checkPermissions sends the changes without their values, in batches that fail at their first operation.
-func checkPermissions(ctx context.Context, c *client.Client, changes iter.Seq[Change]) error {
+func checkPermissions(ctx context.Context, c *client.Client, changes iter.Seq[undo.Step]) error {
 	switch me, err := c.WhoAmI(ctx); {
 	case err != nil && !errors.Is(err, client.ErrNeedsWitan):
 		return err
 	case !me.Enabled && me.GuardedBy == "", slices.Contains(me.Roles, "root"):
 		return nil
 	}
-	return inBatches(changes, batchLimits{maxOps: maxBatchOps - 1, fit: fitBatch}, func(batch []Change, _ bool) error {
-		ops := make([]client.Op, 1, maxBatchOps)
+	limits := v2{}.limits()
+	limits.Ops-- // for the condition that cannot hold
+	return inBatches(changes, limits, func(batch []undo.Step, _ bool) error {
+		ops := make([]client.Op, 1, undo.MaxBatchOps)
 		for _, change := range batch {
-			for _, op := range change.ops() {
+			for _, op := range opsOf(change) {
 				op.Value = op.Value[:min(len(op.Value), 1)]
 				ops = append(ops, op)
 			}

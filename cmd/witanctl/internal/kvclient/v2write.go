@@ -12,83 +12,41 @@ import (
 	"github.com/witan-kv/witan/openapi/client"
 )
 
-// The limits of a batch.
 const (
-	maxBatchOps = 1000
-	// MaxBatchDepth is how many parts a key in a batch of v2 may have.
-	MaxBatchDepth = 128
-	// maxReplacedBytes stays below the 16 MiB that a batch may touch, for which an old value counts more than once.
-	maxReplacedBytes = 4 << 20
+	// maxBatchBytes is the server's default. A lower limit is found by trying.
+	maxBatchBytes = 1 << 20
 	// opBytes is about what the JSON of an operation takes besides key and value.
 	opBytes = 64
 )
 
-func (v2) limits() batchLimits { return batchLimits{maxOps: maxBatchOps, fit: fitBatch} }
+func (v2) limits() undo.Limits { return undo.BatchLimits(maxBatchBytes, opBytes) }
 
-func fitBatch(changes []Change, maxOps int) int {
-	ops, bytes, replaced := 0, 0, 0
-	for i, c := range changes {
-		if c.isDeep() {
-			return max(i, 1)
+// opsOf returns a change as operations of a batch.
+func opsOf(change undo.Step) []client.Op {
+	var ops []client.Op
+	for _, op := range change.Ops() {
+		sent := client.Op{Op: string(op.Kind), Key: op.Key, Value: op.Value, Dir: op.Dir, TTL: op.TTL, PrevIndex: op.PrevIndex}
+		if op.Kind == undo.OpCheck && op.PrevIndex == 0 {
+			sent.PrevExist = new(true)
 		}
-		for _, op := range c.ops() {
-			ops, bytes = ops+1, bytes+opBytes+len(op.Key)+len(op.Value)
-		}
-		if c.Old != nil {
-			replaced += len(c.Old.Value)
-		}
-		if i > 0 && (ops > maxOps || bytes > maxBatchBytes || replaced > maxReplacedBytes) {
-			return i
-		}
+		ops = append(ops, sent)
 	}
-	return len(changes)
+	return ops
 }
 
-// isDeep reports whether the key has too many parts for a batch. The server writes such a key if
-// its directory exists, and a plan creates parents first.
-func (c Change) isDeep() bool { return depth(c.Key()) > MaxBatchDepth }
-
-func depth(key string) int { return strings.Count(key, "/") }
-
-// ops returns the change as operations of a batch. A directory is removed only
-// when it is empty, so a key that was added to it meanwhile fails the batch.
-func (c Change) ops() []client.Op {
-	key := c.Key()
-	if c.Implied {
-		return nil
-	}
-	if c.Old == nil {
-		create := client.Op{Op: client.OpCreate, Key: key, Value: c.New.Value, Dir: c.New.Dir, TTL: c.New.TTL}
-		if c.Requires != "" {
-			return []client.Op{{Op: client.OpCheck, Key: c.Requires, PrevExist: new(true)}, create}
-		}
-		return []client.Op{create}
-	}
-	check := client.Op{Op: client.OpCheck, Key: key, PrevIndex: c.Old.Index}
-	switch {
-	case c.Old.Dir && c.New == nil:
-		return []client.Op{check, {Op: client.OpDelete, Key: key, Dir: true}}
-	case c.Old.Dir:
-		return []client.Op{check, {Op: client.OpUpdate, Key: key, Dir: true, TTL: c.New.TTL}}
-	case c.New == nil:
-		return []client.Op{{Op: client.OpCompareAndDelete, Key: key, PrevIndex: c.Old.Index}}
-	}
-	return []client.Op{{Op: client.OpCompareAndSwap, Key: key, Value: c.New.Value, TTL: c.New.TTL, PrevIndex: c.Old.Index}}
-}
-
-func (s v2) send(ctx context.Context, changes []Change, guard Guard) (undo.Span, error) {
+func (s v2) send(ctx context.Context, changes []undo.Step, guard Guard) (undo.Span, error) {
 	var ops []client.Op
 	for _, change := range changes {
-		if ops = append(ops, change.ops()...); len(ops) > maxBatchOps || len(changes) > 1 && change.isDeep() {
+		if ops = append(ops, opsOf(change)...); len(ops) > undo.MaxBatchOps || len(changes) > 1 && change.IsDeep() {
 			return undo.Span{}, ErrTooLarge
 		}
 	}
 	switch {
 	case len(ops) == 0:
 		return undo.Span{}, nil
-	case !guard.isEmpty() && !changes[0].isDeep():
+	case !guard.isEmpty() && !changes[0].IsDeep():
 		return s.sendGuarded(ctx, guard, ops)
-	case len(changes) == 1 && (len(ops) == 1 || changes[0].isDeep()):
+	case len(changes) == 1 && (len(ops) == 1 || changes[0].IsDeep()):
 		r, err := sendAlone(ctx, s.client, changes[0])
 		if err != nil {
 			return undo.Span{}, explain(err, changes[0].Key())
@@ -111,7 +69,7 @@ func spanOf(batch *client.Events) undo.Span {
 
 // sendAlone makes one change without a batch, into which the largest values and the deepest keys
 // do not fit. Outside a batch a directory cannot be compared by its index.
-func sendAlone(ctx context.Context, c *client.Client, change Change) (*client.Response, error) {
+func sendAlone(ctx context.Context, c *client.Client, change undo.Step) (*client.Response, error) {
 	var prevIndex uint64
 	if change.Old != nil && !change.Old.Dir {
 		prevIndex = change.Old.Index

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/undo"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
@@ -54,13 +55,13 @@ func TestV3(t *testing.T) {
 	})
 }
 
-func (f fixture) apply(changes ...Change) (int, error) {
+func (f fixture) apply(changes ...undo.Step) (int, error) {
 	return Apply(f.Context(), f.Client, slices.Values(changes), ApplyOptions{})
 }
 
-func additions(prefix string, count int, value string) (changes []Change) {
+func additions(prefix string, count int, value string) (changes []undo.Step) {
 	for i := range count {
-		changes = append(changes, Change{New: &treefile.Node{Key: fmt.Sprintf("%s%03d", prefix, i), Value: value}})
+		changes = append(changes, undo.Step{New: &treefile.Node{Key: fmt.Sprintf("%s%03d", prefix, i), Value: value}})
 	}
 	return changes
 }
@@ -104,7 +105,7 @@ func (f fixture) testConflicts() {
 	old := must(f.Get(f.Context(), "c/old"))
 	f.put("c/old", "theirs")
 	f.put("c/added", "theirs")
-	for _, c := range []Change{{Old: old}, {Old: old, New: &treefile.Node{Key: "c/old"}}, {New: &treefile.Node{Key: "c/added"}}} {
+	for _, c := range []undo.Step{{Old: old}, {Old: old, New: &treefile.Node{Key: "c/old"}}, {New: &treefile.Node{Key: "c/added"}}} {
 		done, err := f.apply(additions("c/", 1, "")[0], c)
 		if done != 0 || !errors.Is(err, ErrChanged) || !strings.HasPrefix(err.Error(), c.Key()) || len(f.read("c", WalkOptions{})) != 2 {
 			f.Errorf("%s: %d changes made, error %v", c.Key(), done, err)
@@ -119,7 +120,7 @@ func (f fixture) testSkips() {
 	for i := range 2 * maxResends {
 		f.put(changes[2*i].Key(), "theirs")
 	}
-	done, err := Apply(f.Context(), f.Client, slices.Values(changes), ApplyOptions{MaySkip: func(Change) bool { return true }})
+	done, err := Apply(f.Context(), f.Client, slices.Values(changes), ApplyOptions{MaySkip: func(undo.Step) bool { return true }})
 	ours := slices.DeleteFunc(f.read("s", WalkOptions{}), func(n treefile.Node) bool { return n.Value != "ours" })
 	if skipped, ok := errors.AsType[*SkippedError](err); !ok || done != 39-2*maxResends || len(ours) != done || len(skipped.Keys) != 40-done {
 		f.Errorf("%d changes made, %d stored, error %#v", done, len(ours), err)
@@ -129,8 +130,8 @@ func (f fixture) testSkips() {
 // What a put can store can be loaded, and a larger value is rejected before anything is written.
 func (f fixture) testLargestValue() {
 	const framing = 9 // of the two fields in a put
-	fits := Change{New: &treefile.Node{Key: "v/k", Value: strings.Repeat("x", maxRequestBytes-len("v/k")-framing)}}
-	tooLarge := Change{New: &treefile.Node{Key: "v/l", Value: strings.Repeat("x", maxRequestBytes+100)}}
+	fits := undo.Step{New: &treefile.Node{Key: "v/k", Value: strings.Repeat("x", maxRequestBytes-len("v/k")-framing)}}
+	tooLarge := undo.Step{New: &treefile.Node{Key: "v/l", Value: strings.Repeat("x", maxRequestBytes+100)}}
 	if done, err := f.apply(additions("v/", 1, "")[0], tooLarge); done != 0 || !strings.Contains(fmt.Sprint(err), "v/l: etcdserver: request is too large") {
 		f.Errorf("%d changes made, error %v", done, err)
 	}
@@ -145,8 +146,8 @@ func (f fixture) testLargestValue() {
 
 func (f fixture) testLeases() {
 	const id, ttl = -7, 100_000
-	leased := func(key string, lease int64) Change {
-		return Change{New: &treefile.Node{Key: key, Lease: lease, TTL: ttl}}
+	leased := func(key string, lease int64) undo.Step {
+		return undo.Step{New: &treefile.Node{Key: key, Lease: lease, TTL: ttl}}
 	}
 	must(f.apply(leased("l/a", id), leased("l/b", id), leased("l/c", 0)))
 	nodes := f.read("l", WalkOptions{TTLs: true})
@@ -157,7 +158,7 @@ func (f fixture) testLeases() {
 	if past := f.read("l/a", WalkOptions{At: nodes[0].Index, TTLs: true})[0]; past.Lease != 0 || past.TTL != 1 {
 		f.Errorf("with an ended lease: %+v", past)
 	}
-	if _, err := f.apply(Change{New: &nodes[0]}); !errors.Is(err, ErrChanged) {
+	if _, err := f.apply(undo.Step{New: &nodes[0]}); !errors.Is(err, ErrChanged) {
 		f.Errorf("a key of the cluster has brought its lease back: %v", err)
 	}
 	must(f.apply(leased("l/a", id)))

@@ -34,7 +34,7 @@ func v3Entry(n treefile.Node) *Entry {
 	if n.TTL > 0 {
 		e.Expiration = new(time.Now().Add(time.Duration(n.TTL) * time.Second))
 	}
-	e.JSON = &v3JSON{DumpNode: n.Dump(), ModRevision: n.Index}
+	e.JSON = &v3JSON{DumpNode: treefile.DumpOf(n), ModRevision: n.Index}
 	return e
 }
 

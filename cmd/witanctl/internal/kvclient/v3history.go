@@ -43,7 +43,7 @@ func (s *v3) History(ctx context.Context, key string, withTimes bool) iter.Seq2[
 			}
 			return yield(Version{
 				Index: n.Index, Action: action, Value: n.Value, Number: number, Lease: n.Lease, Time: made,
-				JSON: v3JSON{DumpNode: n.Dump(), Action: action, ModRevision: n.Index, Version: number, Time: made},
+				JSON: v3JSON{DumpNode: treefile.DumpOf(n), Action: action, ModRevision: n.Index, Version: number, Time: made},
 			}, nil)
 		})
 		if err != nil && !errors.Is(err, rpctypes.ErrCompacted) {

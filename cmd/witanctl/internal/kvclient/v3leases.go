@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/undo"
 )
 
 const (
@@ -45,7 +46,7 @@ func wishOf(n *treefile.Node) leaseWish {
 // grantLeases returns the lease for each change. A node from a file keeps the id of its lease, which is
 // granted with the node's TTL unless it exists. The lease of a node from the cluster is never granted
 // again, because its holder must notice that it has ended. With again, no lease is taken as known.
-func (s *v3) grantLeases(ctx context.Context, changes []Change, again bool) ([]clientv3.LeaseID, error) {
+func (s *v3) grantLeases(ctx context.Context, changes []undo.Step, again bool) ([]clientv3.LeaseID, error) {
 	s.leases.mu.Lock()
 	defer s.leases.mu.Unlock()
 	if s.leases.known == nil || len(s.leases.known) > maxKnownLeases {

@@ -18,35 +18,10 @@ import (
 	"github.com/witan-kv/witan/internal/undo"
 )
 
-const (
-	// MaxTxnOps is the server's default; a lower limit is found by trying.
-	MaxTxnOps = 128
-	// txnOpBytes is more than a compare and a put take besides keys and value.
-	txnOpBytes = 64
-)
+// MaxTxnOps is the server's default; a lower limit is found by trying.
+const MaxTxnOps = 128
 
-func (*v3) limits() batchLimits { return batchLimits{maxOps: MaxTxnOps, fit: fitTxn} }
-
-func fitTxn(changes []Change, _ int) int {
-	bytes := 0
-	for i, c := range changes {
-		if bytes += txnOpBytes + 2*len(c.Key()); c.New != nil {
-			bytes += len(c.New.Value)
-		}
-		if i > 0 && bytes > maxBatchBytes {
-			return i
-		}
-	}
-	return len(changes)
-}
-
-// modRevision returns the revision that the key must have, which is 0 for one that does not exist.
-func (c Change) modRevision() int64 {
-	if c.Old == nil {
-		return 0
-	}
-	return int64(c.Old.Index)
-}
+func (*v3) limits() undo.Limits { return undo.TxnLimits(MaxTxnOps) }
 
 func hasRevision(key string, revision int64) clientv3.Cmp {
 	return clientv3.Compare(clientv3.ModRevision(key), "=", revision)
@@ -69,7 +44,7 @@ func IsTooLarge(err error) bool {
 		cli.V3Code(err) == codes.ResourceExhausted && strings.Contains(err.Error(), "larger than max")
 }
 
-func (s *v3) send(ctx context.Context, changes []Change, guard Guard) (undo.Span, error) {
+func (s *v3) send(ctx context.Context, changes []undo.Step, guard Guard) (undo.Span, error) {
 	if len(changes) == 0 {
 		return undo.Span{}, nil
 	}
@@ -81,7 +56,7 @@ func (s *v3) send(ctx context.Context, changes []Change, guard Guard) (undo.Span
 }
 
 // explain tells the errors that a smaller batch avoids from those of one key.
-func (s *v3) explain(ctx context.Context, changes []Change, err error) error {
+func (s *v3) explain(ctx context.Context, changes []undo.Step, err error) error {
 	switch {
 	case err == nil || errors.Is(err, ErrChanged):
 		return err
@@ -99,14 +74,14 @@ func (s *v3) explain(ctx context.Context, changes []Change, err error) error {
 
 func aboutKey(key string, err error) error { return fmt.Errorf("%.200s: %w", cli.Printable(key), err) }
 
-func (s *v3) sendOnce(ctx context.Context, changes []Change, guard Guard, grantAgain bool) (revision int64, _ error) {
+func (s *v3) sendOnce(ctx context.Context, changes []undo.Step, guard Guard, grantAgain bool) (revision int64, _ error) {
 	leases, err := s.grantLeases(ctx, changes, grantAgain)
 	if err != nil {
 		return 0, err
 	}
 	conditions, ops := make([]clientv3.Cmp, len(changes)), make([]clientv3.Op, len(changes))
 	for i, c := range changes {
-		conditions[i], ops[i] = hasRevision(c.Key(), c.modRevision()), clientv3.OpDelete(c.Key())
+		conditions[i], ops[i] = hasRevision(c.Key(), c.ModRevision()), clientv3.OpDelete(c.Key())
 		if c.New != nil {
 			ops[i] = clientv3.OpPut(c.Key(), c.New.Value, clientv3.WithLease(leases[i]))
 		}
@@ -125,10 +100,10 @@ func (s *v3) sendOnce(ctx context.Context, changes []Change, guard Guard, grantA
 }
 
 // findChanged returns ErrChanged for the first key that is not as its change expects.
-func (s *v3) findChanged(ctx context.Context, changes []Change) error {
+func (s *v3) findChanged(ctx context.Context, changes []undo.Step) error {
 	conditions := make([]clientv3.Cmp, len(changes))
 	for i, c := range changes {
-		conditions[i] = hasRevision(c.Key(), c.modRevision())
+		conditions[i] = hasRevision(c.Key(), c.ModRevision())
 	}
 	if revision, err := s.txn(ctx, conditions); err != nil || revision != 0 {
 		return err
@@ -145,8 +120,8 @@ func (s *v3) findChanged(ctx context.Context, changes []Change) error {
 
 // putAlone writes a value that fits into a put but not into a transaction. A put has no condition, so
 // it compares before and after.
-func (s *v3) putAlone(ctx context.Context, c Change, lease clientv3.LeaseID) (revision int64, _ error) {
-	if err := s.findChanged(ctx, []Change{c}); err != nil {
+func (s *v3) putAlone(ctx context.Context, c undo.Step, lease clientv3.LeaseID) (revision int64, _ error) {
+	if err := s.findChanged(ctx, []undo.Step{c}); err != nil {
 		return 0, err
 	}
 	bounded, cancel := s.bounded(ctx)
@@ -156,7 +131,7 @@ func (s *v3) putAlone(ctx context.Context, c Change, lease clientv3.LeaseID) (re
 		return 0, err
 	}
 	before, err := s.get(ctx, c.Key(), clientv3.WithRev(put.Header.Revision-1), clientv3.WithKeysOnly())
-	if err == nil && len(before.Kvs) > 0 && before.Kvs[0].ModRevision != c.modRevision() {
+	if err == nil && len(before.Kvs) > 0 && before.Kvs[0].ModRevision != c.ModRevision() {
 		return 0, fmt.Errorf("the value is too large for a conditional write, and has replaced one of revision %d; 'witanctl v3 history' shows that", before.Kvs[0].ModRevision)
 	}
 	return put.Header.Revision, nil
@@ -172,7 +147,7 @@ func (s *v3) try(ctx context.Context, key string, ops ...clientv3.Op) error {
 	return err
 }
 
-func (s *v3) check(ctx context.Context, changes iter.Seq[Change]) error {
+func (s *v3) check(ctx context.Context, changes iter.Seq[undo.Step]) error {
 	var largest treefile.Node
 	for c := range changes {
 		if c.New != nil && len(c.New.Key)+len(c.New.Value) > len(largest.Key)+len(largest.Value) {
@@ -181,7 +156,7 @@ func (s *v3) check(ctx context.Context, changes iter.Seq[Change]) error {
 	}
 	if largest.Key != "" {
 		// The value is cut by what the transaction adds, since putAlone needs none.
-		value := largest.Value[:max(len(largest.Value)-len(largest.Key)-txnOpBytes, 0)]
+		value := largest.Value[:max(len(largest.Value)-len(largest.Key)-undo.TxnStepBytes, 0)]
 		if err := s.try(ctx, largest.Key, clientv3.OpPut(largest.Key, value)); err != nil {
 			return aboutKey(largest.Key, err)
 		}
@@ -189,7 +164,7 @@ func (s *v3) check(ctx context.Context, changes iter.Seq[Change]) error {
 	if s.authIsOff(ctx) {
 		return nil
 	}
-	return inBatches(changes, s.limits(), func(batch []Change, _ bool) error { return s.checkRoles(ctx, batch) })
+	return inBatches(changes, s.limits(), func(batch []undo.Step, _ bool) error { return s.checkRoles(ctx, batch) })
 }
 
 // authIsOff is false also if the server does not say.
@@ -201,7 +176,7 @@ func (s *v3) authIsOff(ctx context.Context) bool {
 }
 
 // checkRoles returns an error that names the first key which the user may not write.
-func (s *v3) checkRoles(ctx context.Context, changes []Change) error {
+func (s *v3) checkRoles(ctx context.Context, changes []undo.Step) error {
 	ops := make([]clientv3.Op, len(changes))
 	for i, c := range changes {
 		ops[i] = clientv3.OpDelete(c.Key())

@@ -11,6 +11,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/undo"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
@@ -26,7 +27,7 @@ func TestApply(t *testing.T) {
 	m := witantest.Start(t, "--groups", "4", "--max-batch-bytes", "4096")
 	c := must(client.New(client.Config{Endpoints: []string{m.URL}, Timeout: time.Minute}))
 	ctx, quiet := t.Context(), kvclient.ApplyOptions{}
-	changesTo := func(document string) iter.Seq[kvclient.Change] {
+	changesTo := func(document string) iter.Seq[undo.Step] {
 		return must(Compare(ctx, kvclient.V2(c), must(treefile.Parse(strings.NewReader(document), treefile.Options{})).Tree, true)).InOrder()
 	}
 
@@ -51,7 +52,7 @@ func TestApply(t *testing.T) {
 		for _, key := range []string{"/a/busy", "/a/kind", "/a/dir/k"} {
 			must(c.Set(ctx, key, "theirs", nil))
 		}
-		done, err := kvclient.Apply(ctx, kvclient.V2(c), changes, kvclient.ApplyOptions{MaySkip: func(kvclient.Change) bool { return true }})
+		done, err := kvclient.Apply(ctx, kvclient.V2(c), changes, kvclient.ApplyOptions{MaySkip: func(undo.Step) bool { return true }})
 		skipped, ok := errors.AsType[*kvclient.SkippedError](err)
 		if !ok || done != 2 || fmt.Sprint(skipped.Keys) != "[/a/kind /a/busy /a/kind /a/kind/k /a/dir/k /a/dir]" || Count(changesTo(wanted)) != 6 {
 			t.Errorf("%d changes made, error %#v", done, err)
@@ -90,7 +91,7 @@ func TestApplySplitsALargeReplacement(t *testing.T) {
 		}
 		return b.Tree(treefile.V2, "/a")
 	}
-	changesTo := func(wanted *treefile.Tree) iter.Seq[kvclient.Change] {
+	changesTo := func(wanted *treefile.Tree) iter.Seq[undo.Step] {
 		return must(Compare(t.Context(), kvclient.V2(c), wanted, true)).InOrder()
 	}
 	large := tree(20, strings.Repeat("x", 1e6))

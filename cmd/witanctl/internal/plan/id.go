@@ -5,8 +5,8 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 
-	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/undo"
 )
 
 const idBytes = 12
@@ -33,7 +33,7 @@ func (p *Plan) ID() (id string, changesKeys bool) {
 
 // isIncidental reports whether c removes a directory, or creates one for the nodes in it. A lock creates the
 // directories above it, keeps them from being removed, and leaves them empty.
-func (p *Plan) isIncidental(c kvclient.Change) bool {
+func (p *Plan) isIncidental(c undo.Step) bool {
 	if c.New == nil {
 		return c.Old.Dir
 	}

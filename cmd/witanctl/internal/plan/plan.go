@@ -9,8 +9,8 @@ import (
 	"iter"
 	"strings"
 
-	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/undo"
 )
 
 // Plan is the difference between two trees. It makes its changes as they are asked for, since they
@@ -124,18 +124,18 @@ func (p *Plan) keepOld(stays map[string]bool) {
 }
 
 // ByKey yields the changes in the order of their keys, for showing them.
-func (p *Plan) ByKey() iter.Seq[kvclient.Change] {
-	return func(yield func(kvclient.Change) bool) {
+func (p *Plan) ByKey() iter.Seq[undo.Step] {
+	return func(yield func(undo.Step) bool) {
 		next := 0 // in p.old
 		for i, unchanged := range p.unchanged {
 			if unchanged {
 				continue
 			}
-			c := kvclient.Change{New: new(p.wanted.At(i))}
+			c := undo.Step{New: new(p.wanted.At(i))}
 			for ; next < p.old.Len() && p.wanted.Layout.Compare(p.old.At(next).Key, c.New.Key) <= 0; next++ {
 				if old := p.old.At(next); old.Key == c.New.Key && old.Dir == c.New.Dir {
 					c.Old = &old
-				} else if !yield(kvclient.Change{Old: &old}) {
+				} else if !yield(undo.Step{Old: &old}) {
 					return
 				}
 			}
@@ -145,7 +145,7 @@ func (p *Plan) ByKey() iter.Seq[kvclient.Change] {
 			}
 		}
 		for ; next < p.old.Len(); next++ {
-			if !yield(kvclient.Change{Old: new(p.old.At(next))}) {
+			if !yield(undo.Step{Old: new(p.old.At(next))}) {
 				return
 			}
 		}
@@ -155,14 +155,14 @@ func (p *Plan) ByKey() iter.Seq[kvclient.Change] {
 // isImplied reports whether writing what is below the wanted node at i creates that node too.
 func (p *Plan) isImplied(i int) bool {
 	n := p.wanted.At(i)
-	return n.Dir && n.TTL == 0 && strings.Count(n.Key, "/") < kvclient.MaxBatchDepth &&
+	return n.Dir && n.TTL == 0 && strings.Count(n.Key, "/") < undo.MaxDepth &&
 		i+1 < p.wanted.Len() && !p.unchanged[i+1] && treefile.Within(p.wanted.At(i+1).Key, n.Key)
 }
 
 // InOrder yields the changes in the order in which they are made: parents are written before their
 // children and removed after them. Removals come last, unless their nodes are in the way.
-func (p *Plan) InOrder() iter.Seq[kvclient.Change] {
-	return func(yield func(kvclient.Change) bool) {
+func (p *Plan) InOrder() iter.Seq[undo.Step] {
+	return func(yield func(undo.Step) bool) {
 		if !p.removals(true, yield) {
 			return
 		}
@@ -176,7 +176,7 @@ func (p *Plan) InOrder() iter.Seq[kvclient.Change] {
 }
 
 // removals yields either the removals that are in the way of a write, or the others.
-func (p *Plan) removals(inTheWay bool, yield func(kvclient.Change) bool) (goOn bool) {
+func (p *Plan) removals(inTheWay bool, yield func(undo.Step) bool) (goOn bool) {
 	for i := p.old.Len() - 1; i >= 0; i-- {
 		old := p.old.At(i)
 		at, found := p.wanted.Find(old.Key)
@@ -184,7 +184,7 @@ func (p *Plan) removals(inTheWay bool, yield func(kvclient.Change) bool) (goOn b
 			continue
 		}
 		belowValue := p.wanted.Layout == treefile.V2 && at > 0 && !p.wanted.At(at-1).Dir && treefile.Within(old.Key, p.wanted.At(at-1).Key)
-		if (found || belowValue) == inTheWay && !yield(kvclient.Change{Old: &old}) {
+		if (found || belowValue) == inTheWay && !yield(undo.Step{Old: &old}) {
 			return false
 		}
 	}
@@ -192,7 +192,7 @@ func (p *Plan) removals(inTheWay bool, yield func(kvclient.Change) bool) (goOn b
 }
 
 // Count returns the number of changes.
-func Count(changes iter.Seq[kvclient.Change]) (n int) {
+func Count(changes iter.Seq[undo.Step]) (n int) {
 	for range changes {
 		n++
 	}

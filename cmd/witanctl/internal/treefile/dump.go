@@ -33,8 +33,8 @@ type DumpNode struct {
 	TTL         int64  `json:"ttl,omitempty" yaml:"ttl,omitempty"`
 }
 
-// Dump returns the node as a dump spells it.
-func (n Node) Dump() DumpNode {
+// DumpOf returns a node as a dump spells it.
+func DumpOf(n Node) DumpNode {
 	d := DumpNode{Dir: n.Dir, Lease: FormatLease(n.Lease), TTL: n.TTL}
 	d.Key, d.KeyEncoding = encode(n.Key)
 	d.Value, d.Encoding = encode(n.Value)
@@ -57,8 +57,13 @@ func FormatLease(id int64) string {
 	return strconv.FormatInt(id, 16)
 }
 
-// MarshalJSON encodes the node as in a dump: a key or value that is not UTF-8 is in base64.
-func (n Node) MarshalJSON() ([]byte, error) { return compactJSON(n.Dump()), nil }
+// JSON encodes a node as in a dump: a key or value that is not UTF-8 is in base64. It returns nil for no node.
+func JSON(n *Node) json.RawMessage {
+	if n == nil {
+		return nil
+	}
+	return compactJSON(DumpOf(*n))
+}
 
 // DumpWriter writes a dump node by node.
 type DumpWriter struct {
@@ -94,10 +99,10 @@ func optional(format, field string) string {
 // Add writes one node.
 func (w *DumpWriter) Add(n Node) error {
 	if w.yaml {
-		_, err := w.out.Write(yamlItem(n.Dump()))
+		_, err := w.out.Write(yamlItem(DumpOf(n)))
 		return err
 	}
-	_, err := fmt.Fprintf(w.out, "%s\n  %s", w.separator, compactJSON(n))
+	_, err := fmt.Fprintf(w.out, "%s\n  %s", w.separator, JSON(&n))
 	w.separator = ","
 	return err
 }

@@ -7,17 +7,12 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/internal/flatten"
+	"github.com/witan-kv/witan/internal/undo"
 )
 
-// Node is a key or a directory.
-type Node struct {
-	Key   string // as its Layout says
-	Value string // any bytes
-	Dir   bool
-	TTL   int64  // seconds left; 0 for none
-	Lease int64  // only in the layout V3; 0 for none
-	Index uint64 // modifiedIndex or mod_revision; only for nodes read from a cluster, and for positions of subscribers
-}
+// Node is a key or a directory. Its key is as its Layout says. Only nodes that were read from a cluster, and the
+// positions of subscribers, have an Index.
+type Node = undo.Node
 
 // Tree is nodes at and below one root, in the order of its layout. The directory "/" is never
 // among them. Its nodes do not change.

@@ -12,10 +12,10 @@ import (
 	"github.com/witan-kv/witan/internal/undo"
 )
 
-func anyChange(kvclient.Change) bool { return true }
+func anyChange(undo.Step) bool { return true }
 
 // apply is applyAndReport for a command that means the same when it is repeated.
-func apply(ctx context.Context, app *cli.App, s kvclient.Client, changes iter.Seq[kvclient.Change], o kvclient.ApplyOptions) error {
+func apply(ctx context.Context, app *cli.App, s kvclient.Client, changes iter.Seq[undo.Step], o kvclient.ApplyOptions) error {
 	_, err := applyAndReport(ctx, app, s, changes, o)
 	if err != nil && worthRepeating(ctx, err) {
 		return fmt.Errorf("%w; run the command again for the rest", err)
@@ -30,7 +30,7 @@ func worthRepeating(ctx context.Context, err error) bool {
 
 // applyAndReport is kvclient.Apply with a progress line. It names the skipped keys, and its error says how far it came.
 // If the changes take several batches, it prints the command that reverts all that were made.
-func applyAndReport(ctx context.Context, app *cli.App, s kvclient.Client, changes iter.Seq[kvclient.Change], o kvclient.ApplyOptions) (done int, err error) {
+func applyAndReport(ctx context.Context, app *cli.App, s kvclient.Client, changes iter.Seq[undo.Step], o kvclient.ApplyOptions) (done int, err error) {
 	progress, total, notify := app.Progress(), plan.Count(changes), o.Progress
 	o.Progress = func(done int) {
 		if notify != nil {
@@ -64,7 +64,7 @@ func applyAndReport(ctx context.Context, app *cli.App, s kvclient.Client, change
 // maxListedBatches is the length up to which a list of indexes is still usable on a command line.
 const maxListedBatches = 200
 
-func printUndoCommand(app *cli.App, layout undo.Layout, changes iter.Seq[kvclient.Change], batches []undo.Span) {
+func printUndoCommand(app *cli.App, layout undo.Layout, changes iter.Seq[undo.Step], batches []undo.Span) {
 	what := "all that were made"
 	selection := undo.Select(batches)
 	for c := range changes {
@@ -87,7 +87,7 @@ func printUndoCommand(app *cli.App, layout undo.Layout, changes iter.Seq[kvclien
 	app.Warnf("The changes were split into several batches. To revert %s, run: %s", what, app.OtherCommandLine("undo", args...))
 }
 
-func createsDir(changes iter.Seq[kvclient.Change], key string) bool {
+func createsDir(changes iter.Seq[undo.Step], key string) bool {
 	for c := range changes {
 		if c.Key() == key {
 			return c.Old == nil && c.New.Dir
@@ -96,7 +96,7 @@ func createsDir(changes iter.Seq[kvclient.Change], key string) bool {
 	return false
 }
 
-func commonRoot(layout undo.Layout, changes iter.Seq[kvclient.Change]) (root string) {
+func commonRoot(layout undo.Layout, changes iter.Seq[undo.Step]) (root string) {
 	first := true
 	for c := range changes {
 		if first {

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"iter"
@@ -13,12 +14,12 @@ import (
 	"github.com/rogpeppe/go-internal/diff"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/undo"
 )
 
 // printChanges prints changes, each marked with +, - or ~.
-func printChanges(ctx context.Context, app *cli.App, changes iter.Seq[kvclient.Change]) error {
+func printChanges(ctx context.Context, app *cli.App, changes iter.Seq[undo.Step]) error {
 	return cli.Interruptible(ctx, func() error { return writeChanges(app, changes, changeStyle{}) })
 }
 
@@ -30,11 +31,12 @@ type changeStyle struct {
 
 // plannedChange is the JSON of a change.
 type plannedChange struct {
-	kvclient.Change
-	Plan string `json:"plan,omitempty"`
+	Old  json.RawMessage `json:"old,omitempty"`
+	New  json.RawMessage `json:"new,omitempty"`
+	Plan string          `json:"plan,omitempty"`
 }
 
-func writeChanges(app *cli.App, changes iter.Seq[kvclient.Change], style changeStyle) error {
+func writeChanges(app *cli.App, changes iter.Seq[undo.Step], style changeStyle) error {
 	describe := func(n *treefile.Node) string {
 		switch {
 		case n.Dir:
@@ -48,7 +50,7 @@ func writeChanges(app *cli.App, changes iter.Seq[kvclient.Change], style changeS
 	for c := range changes {
 		switch {
 		case app.JSON():
-			if err := app.PrintJSON(plannedChange{c, style.plan}); err != nil {
+			if err := app.PrintJSON(plannedChange{Old: treefile.JSON(c.Old), New: treefile.JSON(c.New), Plan: style.plan}); err != nil {
 				return err
 			}
 		case c.Old == nil:
@@ -70,7 +72,7 @@ func writeChanges(app *cli.App, changes iter.Seq[kvclient.Change], style changeS
 // preview makes the empty value visible.
 func preview(app *cli.App, value string) string { return cmp.Or(app.Preview(value), `""`) }
 
-func ttlNote(c kvclient.Change) string {
+func ttlNote(c undo.Step) string {
 	switch {
 	case c.New.Lease != 0:
 		return fmt.Sprintf(" (ttl %d, lease %s)", c.New.TTL, treefile.FormatLease(c.New.Lease))
@@ -88,7 +90,7 @@ func isLongText(s string) bool {
 
 func isText(s string) bool { return utf8.ValidString(s) && !strings.Contains(s, "\x00") }
 
-func printLineDiff(app *cli.App, out io.Writer, c kvclient.Change) {
+func printLineDiff(app *cli.App, out io.Writer, c undo.Step) {
 	before, after := c.Old.Value, c.New.Value
 	if !strings.HasSuffix(before, "\n") || !strings.HasSuffix(after, "\n") {
 		before, after = before+"\n", after+"\n"

@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/plan"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/undo"
 )
 
 // copier is cp or mv.
@@ -109,7 +110,7 @@ func (p *copier) run(ctx context.Context, s kvclient.Client, args []string) erro
 		return printChanges(ctx, p.app, concat(writes.ByKey(), removals.ByKey()))
 	case p.nonAtomic:
 		// A move that skipped a write would remove the only copy of that value.
-		return apply(ctx, p.app, s, changes, kvclient.ApplyOptions{MaySkip: func(c kvclient.Change) bool { return !p.move || c.New == nil }})
+		return apply(ctx, p.app, s, changes, kvclient.ApplyOptions{MaySkip: func(c undo.Step) bool { return !p.move || c.New == nil }})
 	}
 	err = kvclient.ApplyAtomically(ctx, s, changes)
 	if errors.Is(err, kvclient.ErrTooLarge) || errors.Is(err, kvclient.ErrSeveralGroups) {
@@ -142,8 +143,8 @@ func (p *copier) writes(ctx context.Context, s kvclient.Client, source *treefile
 	return writes, nil
 }
 
-func concat(parts ...iter.Seq[kvclient.Change]) iter.Seq[kvclient.Change] {
-	return func(yield func(kvclient.Change) bool) {
+func concat(parts ...iter.Seq[undo.Step]) iter.Seq[undo.Step] {
+	return func(yield func(undo.Step) bool) {
 		for _, part := range parts {
 			for change := range part {
 				if !yield(change) {

@@ -16,6 +16,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/undo"
 )
 
 func editCommand(app *cli.App) *cobra.Command {
@@ -33,7 +34,7 @@ have, witanctl removes it.`,
 		ValidArgsFunction: app.CompleteKeys(1),
 		RunE: withSpace(app, func(ctx context.Context, s kvclient.Client, args []string) error {
 			key := s.Layout().Key(args[0])
-			change := kvclient.Change{New: &treefile.Node{Key: key}}
+			change := undo.Step{New: &treefile.Node{Key: key}}
 			switch old, err := s.Get(ctx, key); {
 			case err != nil:
 				return err
@@ -58,7 +59,7 @@ have, witanctl removes it.`,
 var extension = regexp.MustCompile(`\.\w{1,15}$`)
 
 // edit lets the user change the new value, and makes the change.
-func edit(ctx context.Context, app *cli.App, s kvclient.Client, change kvclient.Change) error {
+func edit(ctx context.Context, app *cli.App, s kvclient.Client, change undo.Step) error {
 	file, err := os.CreateTemp("", "witanctl-*"+extension.FindString(change.Key()))
 	if err != nil {
 		return err
@@ -71,7 +72,7 @@ func edit(ctx context.Context, app *cli.App, s kvclient.Client, change kvclient.
 		app.Warnf("Nothing to change.")
 		return os.Remove(file.Name())
 	}
-	if err := kvclient.ApplyAtomically(ctx, s, slices.Values([]kvclient.Change{change})); err != nil {
+	if err := kvclient.ApplyAtomically(ctx, s, slices.Values([]undo.Step{change})); err != nil {
 		return fmt.Errorf("%w; your text is in %s", err, file.Name())
 	}
 	app.Warnf("Saved %s.", change.Key())

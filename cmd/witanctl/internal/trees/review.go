@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/plan"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/internal/coord"
+	"github.com/witan-kv/witan/internal/undo"
 )
 
 // review implements the steps that load, restore, rollback and undo share: compare, show, confirm, apply.
@@ -31,7 +32,7 @@ type review struct {
 	spared []string // directories whose queues and topics are left alone
 
 	// write makes the confirmed changes, in place of apply.
-	write func(context.Context, kvclient.Client, iter.Seq[kvclient.Change]) error
+	write func(context.Context, kvclient.Client, iter.Seq[undo.Step]) error
 }
 
 func (r *review) bind(cmd *cobra.Command) {
@@ -123,8 +124,8 @@ func (r *review) warnOfParents(ctx context.Context, s kvclient.Client, wanted *t
 
 // changeSet is a plan of any command; see plan.Plan.
 type changeSet interface {
-	ByKey() iter.Seq[kvclient.Change]
-	InOrder() iter.Seq[kvclient.Change]
+	ByKey() iter.Seq[undo.Step]
+	InOrder() iter.Seq[undo.Step]
 }
 
 // carryOut shows a plan, asks, and makes its changes.
@@ -159,7 +160,7 @@ func (r *review) carryOut(ctx context.Context, s kvclient.Client, p changeSet) (
 	return nil
 }
 
-func (r *review) maySkip(kvclient.Change) bool { return !r.ifUnchanged }
+func (r *review) maySkip(undo.Step) bool { return !r.ifUnchanged }
 
 func (r *review) compare(ctx context.Context, s kvclient.Client, wanted *treefile.Tree) (*plan.Plan, error) {
 	if r.ifUnchanged && wanted.Index == 0 {

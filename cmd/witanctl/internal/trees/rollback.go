@@ -18,6 +18,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/internal/timefmt"
+	"github.com/witan-kv/witan/internal/undo"
 )
 
 const (
@@ -208,7 +209,7 @@ func (r *rollback) readWanted(ctx context.Context, s kvclient.Client) (err error
 }
 
 // writeWithJournal makes the changes. It advises a command with the exact moment, which is safe even without a journal.
-func (r *rollback) writeWithJournal(ctx context.Context, s kvclient.Client, changes iter.Seq[kvclient.Change]) error {
+func (r *rollback) writeWithJournal(ctx context.Context, s kvclient.Client, changes iter.Seq[undo.Step]) error {
 	j, exact := r.journal, strconv.FormatUint(cmp.Or(r.at.Number, r.wanted.Index), 10)
 	if r.at.Time != nil { // an index would revert expiring keys too
 		exact = timefmt.Format(*r.at.Time, time.Local)

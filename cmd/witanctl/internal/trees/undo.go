@@ -225,8 +225,8 @@ func (u *undoer) explain(err error) error {
 	return err
 }
 
-func (u *undoer) writeSteps(ctx context.Context, s kvclient.Client, changes iter.Seq[kvclient.Change]) error {
-	err := apply(ctx, u.app, s, changes, kvclient.ApplyOptions{MaySkip: func(kvclient.Change) bool { return u.skipChanged }})
+func (u *undoer) writeSteps(ctx context.Context, s kvclient.Client, changes iter.Seq[undo.Step]) error {
+	err := apply(ctx, u.app, s, changes, kvclient.ApplyOptions{MaySkip: func(undo.Step) bool { return u.skipChanged }})
 	if errors.Is(err, kvclient.ErrChanged) && !u.skipChanged {
 		return cli.WithHint(err, "if a program keeps writing that key, add --skip-changed")
 	}
@@ -239,18 +239,10 @@ type undoSteps struct {
 	layout treefile.Layout
 }
 
-func (u undoSteps) InOrder() iter.Seq[kvclient.Change] {
-	return func(yield func(kvclient.Change) bool) {
-		for _, s := range u.steps {
-			if !yield(kvclient.Change{Old: (*treefile.Node)(s.Old), New: (*treefile.Node)(s.New), Implied: s.Implied, Requires: s.Requires}) {
-				return
-			}
-		}
-	}
-}
+func (u undoSteps) InOrder() iter.Seq[undo.Step] { return slices.Values(u.steps) }
 
-func (u undoSteps) ByKey() iter.Seq[kvclient.Change] {
-	return slices.Values(slices.SortedStableFunc(u.InOrder(), func(a, b kvclient.Change) int { return u.layout.Compare(a.Key(), b.Key()) }))
+func (u undoSteps) ByKey() iter.Seq[undo.Step] {
+	return slices.Values(slices.SortedStableFunc(u.InOrder(), func(a, b undo.Step) int { return u.layout.Compare(a.Key(), b.Key()) }))
 }
 
 // exactNames drops the keys whose names v2's JSON may have garbled, because a write would go to another key.
