@@ -1,6 +1,6 @@
 // Package undo plans the writes that revert earlier changes, for the keys of either API. It is the only copy of those
 // rules: a member runs it against its own store, and witanctl runs it over the public API, which also works with
-// older members and with etcd.
+// etcd.
 //
 // An undo is a three-way merge by value. A key that is as the change left it is reverted, a key that is as it was
 // before needs nothing, and any other key is a conflict. Every write is conditional on the version that was read.
@@ -14,6 +14,7 @@
 //	present.go    the present state of their keys
 //	plan.go       the rules
 //	steps.go      the order of the writes
+//	batch.go      their operations, and how many fit into a batch
 package undo
 
 import (
@@ -64,6 +65,10 @@ type Query struct {
 	Root      string
 	Selection Selection
 	KeysOnly  bool // the values are not needed
+
+	// Visited is a root that an earlier query has covered, or "". The keys below it may be left out if the caller
+	// may read them all.
+	Visited string
 }
 
 // Coverage says what Source.History may have missed.
@@ -80,10 +85,10 @@ type Coverage struct {
 // Node is a version of a key or a directory.
 type Node struct {
 	Key   string
-	Value string
+	Value string // any bytes
 	Dir   bool
-	TTL   int64 // at least 1 if the node has a TTL
-	Lease int64
+	TTL   int64  // seconds left, and at least 1 if the node has a TTL
+	Lease int64  // only in v3
 	Index uint64 // modifiedIndex, or mod_revision
 }
 

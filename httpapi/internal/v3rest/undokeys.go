@@ -15,13 +15,9 @@ import (
 	"github.com/witan-kv/witan/internal/v3kv"
 )
 
-// The size of an undo's transactions. Lower limits of the member are found by halving, so maxTxnOps is a power of two
+// maxTxnOps bounds an undo's transactions. A lower limit of the member is found by halving, so this is a power of two
 // times the default of --max-txn-ops.
-const (
-	maxTxnOps   = 1024
-	maxTxnBytes = 1 << 20
-	txnOpBytes  = 64 // more than a compare and a put need, apart from keys and value
-)
+const maxTxnOps = 1024
 
 // undoKeys implements undoapi.Keyspace for one request.
 type undoKeys struct {
@@ -44,12 +40,28 @@ func (k *undoKeys) History(ctx context.Context, q undo.Query, visit func(changel
 		return undo.Coverage{Since: since}, err
 	}
 	span.Last = min(span.Last, k.revision)
-	return undo.Coverage{Since: since}, k.replay(ctx, q.Root, keys, span, func(revision uint64, e changelist.Edit) error {
+	visitSelected := func(revision uint64, e changelist.Edit) error {
 		if !q.Selection.Contains(revision) {
 			return nil
 		}
 		return visit(changelist.PartOf(revision, e))
-	})
+	}
+	for _, part := range k.unvisited(keys, q.Visited) {
+		if err := k.replay(ctx, q.Root, part, span, visitSelected); err != nil {
+			return undo.Coverage{}, err
+		}
+	}
+	return undo.Coverage{Since: since}, nil
+}
+
+// unvisited returns keys without those below undo.Query.Visited. Those are usually all keys of the change, and the
+// old values of a large one are on disk.
+func (k *undoKeys) unvisited(keys keyrange.Range, visited string) []keyrange.Range {
+	skipped := below(visited)
+	if visited == "" || keys != (keyrange.Range{}) || !k.reads(skipped) {
+		return []keyrange.Range{keys}
+	}
+	return []keyrange.Range{{End: skipped.Start}, {Start: skipped.End}} // below a root, both bounds exist
 }
 
 // Walk implements undo.Source.
@@ -99,20 +111,8 @@ func (k *undoKeys) Check(_ context.Context, steps []undo.Step) error {
 	return nil
 }
 
-// Fit implements undoapi.Keyspace.
-func (k *undoKeys) Fit(steps []undo.Step) int {
-	bytes := 0
-	for i, s := range steps {
-		bytes += txnOpBytes + 2*len(s.Key())
-		if s.New != nil {
-			bytes += len(s.New.Value)
-		}
-		if i == k.maxOps || bytes > maxTxnBytes {
-			return max(i, 1)
-		}
-	}
-	return len(steps)
-}
+// Limits implements undoapi.Keyspace.
+func (k *undoKeys) Limits() undo.Limits { return undo.TxnLimits(k.maxOps) }
 
 // Write implements undoapi.Keyspace.
 func (k *undoKeys) Write(ctx context.Context, steps []undo.Step) (undo.Span, error) {
@@ -136,10 +136,7 @@ func txnOf(steps []undo.Step) *pb.TxnRequest {
 	txn := &pb.TxnRequest{}
 	for _, s := range steps {
 		key := []byte(s.Key())
-		unchanged := &pb.Compare_ModRevision{} // 0 for a key that does not exist
-		if s.Old != nil {
-			unchanged.ModRevision = int64(s.Old.Index)
-		}
+		unchanged := &pb.Compare_ModRevision{ModRevision: s.ModRevision()}
 		op := &pb.RequestOp{}
 		if s.New == nil {
 			op.Request = &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: key}}
