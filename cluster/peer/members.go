@@ -66,6 +66,7 @@ type Description struct {
 	Unused   bool // see Info.Unused
 
 	TokenHash uint64 // see Info.TokenHash
+	Supported int    // see Release.Supported
 }
 
 // Describe reads /members from the peer port at a URL.
@@ -89,6 +90,7 @@ func (d Dialer) readDescription(resp *http.Response, peerURL string) (Descriptio
 	desc.Disputed = h.Get(headerDisputed) != ""
 	desc.Unused = h.Get(headerUnused) != ""
 	desc.TokenHash, _ = parseTarget(h.Get(headerTokenHash))
+	desc.Supported = releaseOf(h).Supported
 	desc.Founding, _ = parseTarget(h.Get(headerBootstrapID))
 	desc.Groups, _ = strconv.Atoi(h.Get(headerGroups))
 	if resp.StatusCode == http.StatusServiceUnavailable && desc.Data == DataNone {

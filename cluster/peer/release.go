@@ -2,6 +2,7 @@ package peer
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -27,6 +28,19 @@ type Release struct {
 	Promised int
 	// Added is the number of added groups whose replicas the member runs. It is 0 if not said.
 	Added int
+}
+
+// ErrOutdatedRelease refuses a peer that this build cannot work with. Unlike ErrTooOld it stops neither side,
+// because the older members may be a quorum that still serves.
+var ErrOutdatedRelease = errors.New("a member of a release before " + formats.OldestRelease(formats.ClusterOldestPeer) +
+	" cannot run beside this release; stop all members, and upgrade them together")
+
+// CheckRelease returns ErrOutdatedRelease unless this build can work with a binary that supports the given cluster version.
+func CheckRelease(supported int) error {
+	if supported < formats.ClusterOldestPeer {
+		return ErrOutdatedRelease
+	}
+	return nil
 }
 
 func (r Release) encode() string {

@@ -1,12 +1,18 @@
 package bootstrap
 
 import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/formats"
 )
 
 func TestWhyNotEmpty(t *testing.T) {
@@ -35,5 +41,26 @@ func TestWhyNotEmpty(t *testing.T) {
 		if !strings.Contains(why, tc.want) || (why == "") != (tc.want == "") || (help == "") != (why == "") {
 			t.Errorf("%s: %q, %q; want %q", name, why, help, tc.want)
 		}
+	}
+}
+
+func TestOutdatedClusterIsNotAskedToAddAMember(t *testing.T) {
+	var asked atomic.Bool
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/join" {
+			asked.Store(true)
+		}
+		w.Header().Set("X-Witan-Release", fmt.Sprint("supported=", formats.ClusterOldestPeer-1))
+		fmt.Fprint(w, "[]")
+	}))
+	defer server.Close()
+	c := Config{DataDir: t.TempDir()}
+	described, err := c.Dialer.Describe(t.Context(), server.URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = c.requestJoin(t.Context(), []response{{url: server.URL, Description: described}}, peer.JoinRequest{Add: true})
+	if !errors.Is(err, peer.ErrOutdatedRelease) || asked.Load() {
+		t.Errorf("asked is %v: %v", asked.Load(), err)
 	}
 }

@@ -87,6 +87,10 @@ func (c *Config) requestJoin(ctx context.Context, responses []response, req peer
 	req.Name = c.Name
 	var failures []error
 	for _, r := range responses {
+		if err := peer.CheckRelease(r.Supported); err != nil { // the cluster would add a member that never answers it
+			failures = append(failures, fmt.Errorf("cluster: join by way of %s: %w", r.url, err))
+			continue
+		}
 		req.Cluster = r.Cluster
 		req.Founding = r.Founding
 		accepted, err := c.Dialer.Join(ctx, r.url, req)

@@ -106,7 +106,7 @@ func (d *Directory) forgetRemoved() {
 // member, which may have joined while this one was down, must prove that it knows this member's
 // number; only members can read that from the table. No proof is possible if the other member has
 // never started, or if this member's number is not in the table yet. The claim is then trusted.
-// In any case the member's binary must support the cluster's version.
+// In any case the member's binary must support the cluster's version, and pass peer.CheckRelease.
 func (d *Directory) Admit(member uint64, c *peer.Claim) error {
 	// This comes first: the table says nothing about a member of another bootstrap, which must not be
 	// told that it was removed or has the wrong data.

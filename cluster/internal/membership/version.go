@@ -56,7 +56,7 @@ func (m *Manager) DirectoryVersion() int {
 // checkPromise is the rule of Manager.Promise. Its error does not stop the other member, because the
 // table may be stale and the version may not rise after all.
 func (d *Directory) checkPromise(r *Record, supported int) error {
-	if version := int(d.promised.Load()); !r.MayHaveData() && max(supported, formats.ClusterInitial) < version {
+	if version := int(d.promised.Load()); !r.MayHaveData() && supported < version {
 		return fmt.Errorf("cluster: the cluster is rising to version %d, which the binary of member %x does not support", version, r.ID)
 	}
 	return nil
@@ -89,13 +89,13 @@ func (m *Manager) Raise(ctx context.Context, version int, promises map[uint64]ui
 	return err
 }
 
-// checkSupport returns an error that wraps peer.ErrTooOld unless a binary that supports the given
-// version can be a member.
+// checkSupport returns an error unless a binary that supports the given version can be a member. The
+// error wraps peer.ErrTooOld if the binary cannot read the cluster's formats.
 func (s *State) checkSupport(supported int) error {
 	supported = max(supported, formats.ClusterInitial)
 	if version := s.ClusterVersion(); supported < version {
 		return fmt.Errorf("%w: the cluster has version %d, and the binary supports %d; install the release that the other members run",
 			peer.ErrTooOld, version, supported)
 	}
-	return nil
+	return peer.CheckRelease(supported)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/formats"
 )
 
 func raise(promises map[uint64]uint64) command {
@@ -46,14 +47,14 @@ func TestRaiseNeedsEveryPromise(t *testing.T) {
 
 func TestInitialMemberThatNeverStartedIsCheckedWhenItComes(t *testing.T) {
 	id := &datadir.Identity{MemberID: 1, Groups: 1, Members: []datadir.Member{{ID: 1}, {ID: 2}}}
-	id.Require(2)
+	id.Require(formats.Cluster)
 	m := NewState(id)
 	d := NewDirectory(id, m, lifecycle.New())
 	do(t, m, command{Op: opPublish, ID: 1, Name: "m1", Instance: 1, Boots: 1})
-	if err := d.Admit(2, new(peer.Claim)); err == nil || errors.Is(err, peer.ErrTooOld) {
+	if err := d.Admit(2, supporting(formats.Cluster-1)); err == nil || errors.Is(err, peer.ErrTooOld) {
 		t.Errorf("an old binary, between the promise and the rise: %v", err)
 	}
-	if err := d.Admit(2, &peer.Claim{Release: peer.Release{Supported: 2}}); err != nil {
+	if err := d.Admit(2, supporting(formats.Cluster)); err != nil {
 		t.Errorf("a new binary: %v", err)
 	}
 	if res := do(t, m, raise(map[uint64]uint64{1: 1})); res.status != done || m.ClusterVersion() != 2 {
@@ -84,18 +85,30 @@ func TestSnapshotIsPlainUntilTheVersionRises(t *testing.T) {
 	}
 }
 
-func TestOldBinaryIsAdmittedUntilTheVersionRises(t *testing.T) {
-	m := founded(t, 1, 1)
-	d := NewDirectory(&datadir.Identity{MemberID: 1}, m, lifecycle.New())
-	do(t, m, add(2, false))
-	if err := d.Admit(2, new(peer.Claim)); err != nil {
-		t.Errorf("before: %v", err)
-	}
-	do(t, m, raise(map[uint64]uint64{1: 1}))
-	if err := d.Admit(2, new(peer.Claim)); !errors.Is(err, peer.ErrTooOld) {
-		t.Errorf("afterwards: %v", err)
-	}
-	if err := d.Admit(2, &peer.Claim{Release: peer.Release{Supported: 3}}); err != nil {
-		t.Errorf("a later binary: %v", err)
+func supporting(version int) *peer.Claim {
+	return &peer.Claim{Release: peer.Release{Supported: version, Offered: formats.ClusterInitial}}
+}
+
+func TestBinaryIsAdmittedByWhatItSupports(t *testing.T) {
+	for name, tc := range map[string]struct {
+		cluster, supported int
+		want               error
+	}{
+		"it knows no versions":        {1, 0, peer.ErrOutdatedRelease},
+		"0.6.0 in its own cluster":    {4, 4, peer.ErrOutdatedRelease},
+		"0.11.0 at the first version": {1, 5, nil},
+		"0.11.0 in its own cluster":   {5, 5, nil},
+		"0.11.0 after the rise":       {6, 5, peer.ErrTooOld},
+		"a later binary":              {6, 7, nil},
+	} {
+		m := founded(t, 1, 1)
+		d := NewDirectory(&datadir.Identity{MemberID: 1}, m, lifecycle.New())
+		do(t, m, add(2, false))
+		do(t, m, command{Op: opRaise, Version: tc.cluster, Promises: map[uint64]uint64{1: 1}})
+		err := d.Admit(2, supporting(tc.supported))
+		stops := errors.Is(err, peer.ErrTooOld)
+		if !errors.Is(err, tc.want) || stops != (tc.supported > 0 && tc.supported < tc.cluster) {
+			t.Errorf("%s: %v, want %v", name, err, tc.want)
+		}
 	}
 }
