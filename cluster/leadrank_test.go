@@ -2,7 +2,6 @@ package cluster_test
 
 import (
 	"errors"
-	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -83,17 +82,11 @@ func (c *rankedCluster) expectMoves(reason string, want int) {
 	}
 }
 
-// expectAside checks that member i leads nothing, and that a balancer of release 0.4.0 would give it nothing.
+// expectAside checks that member i leads nothing.
 func (c *rankedCluster) expectAside(i int) {
 	c.t.Helper()
-	client := http.Client{Transport: simtest.Transport(c.t, simtest.NetworkOf(c.t))}
-	resp, err := client.Get(c.Config(i).AdvertisePeerURLs[0] + "/members")
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	defer resp.Body.Close()
-	if slices.Contains(c.leads(i), true) || resp.Header.Get("X-Witan-Resting") == "" {
-		c.t.Errorf("m%d leads %v, and sends %v", i, c.leads(i), resp.Header)
+	if slices.Contains(c.leads(i), true) {
+		c.t.Errorf("m%d leads %v", i, c.leads(i))
 	}
 }
 

@@ -152,13 +152,8 @@ func (n *Node) Metrics() prometheus.Collector {
 	return prometheus.CollectorFunc(source.Collect)
 }
 
-// Reasons for which a member that runs gives no report. Compare with errors.Is.
-var (
-	// ErrNoReports means that the member runs a release without reports.
-	ErrNoReports = peer.ErrNoReports
-	// ErrNotServing means that the member has not called ServeReports yet.
-	ErrNotServing = peer.ErrNotServing
-)
+// ErrNotServing means that a member gives no report, because it has not called ServeReports yet.
+var ErrNotServing = peer.ErrNotServing
 
 // ServeReports sets what this member tells another that calls FetchReport. report may be called concurrently.
 func (n *Node) ServeReports(report func(context.Context) []byte) { n.parts.Peers.ServeReports(report) }

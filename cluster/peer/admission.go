@@ -41,19 +41,16 @@ var rejections = map[int]error{
 	http.StatusUpgradeRequired:     ErrTooOld,
 }
 
-// headerReplaced tells ErrReplaced from ErrExpelled. The status is the same, so that earlier releases stop too.
+// headerReplaced tells ErrReplaced from ErrExpelled. Their status is the same.
 const headerReplaced = "X-Witan-Replaced"
 
 // reject responds to an upgrade request with the status for err.
-func reject(w http.ResponseWriter, r *http.Request, err error) {
+func reject(w http.ResponseWriter, err error) {
 	status := http.StatusPreconditionFailed
 	for s, reason := range rejections {
 		if errors.Is(err, reason) {
 			status = s
 		}
-	}
-	if status == http.StatusUpgradeRequired && r.Header.Get(headerRelease) == "" {
-		status = http.StatusConflict // at which 0.2.0 stops and shows the text; at others it would go on trying
 	}
 	if errors.Is(err, ErrReplaced) {
 		w.Header().Set(headerReplaced, "1")
@@ -88,10 +85,6 @@ func unexpectedResponse(resp *http.Response) error {
 	}
 	if detail, ok := strings.CutPrefix(reason, ErrProxied.Error()); ok {
 		return fmt.Errorf("%w%s", ErrProxied, detail)
-	}
-	// Releases up to 0.7.0 take a missing header for another protocol, but every member sends that header.
-	if strings.Contains(reason, `not ""; the two releases have no peer protocol in common`) {
-		return fmt.Errorf("%w; the header Upgrade is missing", ErrProxied)
 	}
 	return fmt.Errorf("refused: %s: %s", resp.Status, reason)
 }

@@ -21,14 +21,8 @@ type call struct {
 	transcript transcript     // covered by the proofs in the response
 }
 
-// call sends an authenticated request to a URL, and returns the first response from any server. to is the member
-// expected there, or 0 for any member.
-func (t *Transport) call(ctx context.Context, raw string, to uint64, method, request string, h http.Header) (*call, error) {
-	return t.search(ctx, raw, to, method, request, h, func(*call) (bool, error) { return true, nil })
-}
-
-// search is call, but tries the known addresses of the URL until check has found the member. The results of check are
-// those of lastaddr.Verify.
+// search sends an authenticated request to the known addresses of a URL, until check has found the member. to is the
+// member expected there, or 0 for any member. The results of check are those of lastaddr.Verify.
 func (t *Transport) search(ctx context.Context, raw string, to uint64, method, request string, h http.Header, check func(*call) (bool, error)) (*call, error) {
 	u, err := url.Parse(raw)
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 )
 
 // An HTTP proxy may pass the two requests of a handshake on different connections. So the second request repeats the
-// server's nonce, and the server accepts each nonce once, on any connection. Releases up to 0.7.0 tie the nonce to
-// the connection. Through a proxy their proofs fail, which must not be mistaken for a wrong data directory.
+// server's nonce, and the server accepts each nonce once, on any connection. If a proxy alters a request, the
+// proofs fail, which must not be mistaken for a wrong data directory.
 
 // headerChallenge repeats the server's nonce in the second request.
 const headerChallenge = "X-Witan-Challenge"
@@ -19,7 +19,7 @@ const maxChallenges = 1024
 
 // ErrProxied means that the two sides of a handshake have seen different messages. It says nothing about their data.
 var ErrProxied = errors.New("the handshake was altered on its way, probably by an HTTP proxy in front of a peer port; " +
-	"forward that port as plain TCP, or upgrade all members beyond 0.7.0 and let the proxy pass requests unchanged")
+	"forward that port as plain TCP, or let the proxy pass requests unchanged")
 
 // issuedNonce is shared by the list of challenges and by the connection that it was sent on, so that redeeming it
 // through one also spends it for the other.

@@ -13,9 +13,9 @@ import (
 // A proxy that breaks the handshake must not make either side doubt its data.
 func TestAlteredHandshakeAccusesNobody(t *testing.T) {
 	for name, alter := range map[string]func(*http.Request){
-		"the nonce is not repeated, as by 0.7.0": func(r *http.Request) { r.Header.Del(headerChallenge) },
-		"the request is rewritten":               func(r *http.Request) { r.URL.RawQuery = "via=proxy" },
-		"the upgrade is not passed on":           func(r *http.Request) { r.Header.Del("Upgrade") },
+		"the nonce is not repeated":    func(r *http.Request) { r.Header.Del(headerChallenge) },
+		"the request is rewritten":     func(r *http.Request) { r.URL.RawQuery = "via=proxy" },
+		"the upgrade is not passed on": func(r *http.Request) { r.Header.Del("Upgrade") },
 		"the server has another nonce": func(r *http.Request) {
 			r.Header.Set(headerChallenge, newNonce())
 			r.Header.Del(headerOther)

@@ -56,13 +56,12 @@ type Claim struct {
 	Posts bool
 	// URLs are the peer URLs of a member that opens a raft connection, separated by commas. The proofs do not cover them.
 	URLs string
-	// Votes says that its own table lists it as no learner. Releases before 0.6.0 do not tell.
+	// Votes says that its own table lists it as no learner.
 	Votes bool
 
 	transcript transcript
 	own, other string
 	rank       string
-	polls      bool // it takes polls and pings on a lane
 }
 
 // RunsFrom reports whether the other side has proved that instance is its own number.
@@ -111,7 +110,7 @@ func (s transcript) claim(h http.Header) (*Claim, error) {
 	founding, _ := parseTarget(h.Get(headerBootstrapID)) // 0 if it is missing
 	return &Claim{
 		Boots: boots, Founding: founding, Release: releaseOf(h), Posts: h.Get(headerPosts) != "", URLs: h.Get(headerURLs), Votes: h.Get(headerVotes) != "",
-		transcript: s, own: h.Get(headerOwn), other: h.Get(headerOther), rank: h.Get(headerRank), polls: h.Get(headerPolls) != "",
+		transcript: s, own: h.Get(headerOwn), other: h.Get(headerOther), rank: h.Get(headerRank),
 	}, nil
 }
 
@@ -162,7 +161,7 @@ func (t *Transport) challenge(w http.ResponseWriter, r *http.Request) (*caller, 
 	if err != nil {
 		return nil, err
 	}
-	w.Header().Set(headerNonce, mine) // see checkSameChallenge
+	w.Header().Set(headerNonce, mine) // see checkRefusal
 	sender := &caller{transcript: transcript{nonces: nonce + mine, cluster: cluster, request: r.URL.RequestURI()}}
 	if sender.from, err = parseTarget(r.Header.Get(headerFrom)); err != nil {
 		return nil, fmt.Errorf("%s: %w", headerFrom, err)

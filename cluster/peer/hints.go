@@ -13,7 +13,7 @@ import (
 )
 
 // DNS lags behind a member that moves, so each handshake also yields addresses at which to look for members.
-// They are only hints (package lastaddr): a wrong one costs a failed handshake. Releases up to 0.7.0 ignore these headers.
+// They are only hints (package lastaddr): a wrong one costs a failed handshake.
 const (
 	// headerLocalIP has the caller's own address, which source NAT or a sidecar proxy hides from the receiver.
 	headerLocalIP = "X-Witan-Local-Ip"

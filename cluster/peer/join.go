@@ -49,10 +49,9 @@ type JoinRequest struct {
 	// Nonce, unless it is 0, is the member id that the process shows on its WaitingServer. The cluster
 	// then changes nothing until it has found that process at PeerURLs.
 	Nonce uint64 `json:"nonce,omitempty,string"`
-	// Supported is the newest cluster version that its binary knows. Dialer.Join fills it in, and
-	// 0.2.0 sends none.
+	// Supported is the newest cluster version that its binary knows. Dialer.Join fills it in.
 	Supported int `json:"supported,omitempty"`
-	// Name is the name of the process. Releases up to 0.7.0 neither send nor read it and the following fields.
+	// Name is the name of the process.
 	Name string `json:"name,omitempty"`
 	// Cluster and Founding repeat the Description of the cluster that the process has chosen, because the next
 	// connection to the same URL may lead to another.

@@ -6,8 +6,6 @@ import (
 	"sync"
 	"time"
 
-	pb "github.com/lni/dragonboat/v4/raftpb"
-
 	"github.com/witan-kv/witan/internal/beat"
 )
 
@@ -115,21 +113,10 @@ func (r *remote) ping(ctx context.Context, all bool) {
 			continue
 		}
 		if len(conn.turn) == 0 { // a frame that is on its way asks too
-			go conn.write(ctx, r.t.pingFrame(conn.claim))
+			go conn.write(ctx, newFrame(framePing, nil))
 		}
 		if !all {
 			return
 		}
 	}
-}
-
-// pingFrame returns a frame without effect. Earlier releases close the connection at a framePing.
-func (t *Transport) pingFrame(to *Claim) []byte {
-	switch {
-	case to.polls:
-		return newFrame(framePing, nil)
-	case to.Posts: // it would take an empty batch for a sign that this member's raft runs
-		return leadFrame(0, 0)
-	}
-	return newFrame(frameMessages, pb.MustMarshal(new(newBatch(t.cfg.Cluster, t.cfg.Self))))
 }

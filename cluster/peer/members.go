@@ -25,10 +25,6 @@ const (
 	headerTokenHash = "X-Witan-Token-Hash" //nolint:gosec // the name of a header
 )
 
-// outranked is a value of headerResting for release 0.4.0, which knows no ranks. Its balancer gives no group
-// to a member that sends any value.
-const outranked = "outranked"
-
 // Data says what the data directory of a process holds. It is empty if the process does not say.
 type Data string
 

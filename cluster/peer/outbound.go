@@ -175,7 +175,7 @@ func (c *messageConn) sendBatch(l lane, batch pb.MessageBatch) {
 func (c *messageConn) sendOrRedial(l lane, frame []byte) bool {
 	for range 2 {
 		conn, err := c.to.connect(c.ctx, l)
-		if err != nil || c.posts && !conn.claim.Posts { // it may have gone back to an earlier release
+		if err != nil || c.posts && !conn.claim.Posts {
 			return false
 		}
 		if c.link != conn.link {

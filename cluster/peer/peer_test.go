@@ -372,3 +372,8 @@ func TestMembersAndVersion(t *testing.T) {
 		}
 	}
 }
+
+// call is search, but returns the first response from any server.
+func (t *Transport) call(ctx context.Context, raw string, to uint64, method, request string, h http.Header) (*call, error) {
+	return t.search(ctx, raw, to, method, request, h, func(*call) (bool, error) { return true, nil })
+}

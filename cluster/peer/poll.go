@@ -10,10 +10,10 @@ import (
 )
 
 // A poll is a short question that a member answers from its memory. Question and answer travel on the urgent lanes of
-// the two members, so an answer proves both directions and needs no new connection. Members say in the handshake
-// that they take polls there. Releases up to 0.6.0 ask and are asked over HTTP.
+// the two members, so an answer proves both directions and needs no new connection.
 
 const (
+	// headerPolls is only sent. Without it, a member of 0.11.0 answers no poll on a lane.
 	headerPolls = "X-Witan-Polls"
 	// pollPath is followed by a subject. It works like reportPath.
 	pollPath = "/poll/"
@@ -47,22 +47,13 @@ var errLaneEnded = errors.New("peer: the connection broke before the member resp
 // Check returns nil if a member responds now. The two also exchange their ranks. If ctx has no deadline, it
 // waits for two seconds. Unlike Probe, it needs no new connection.
 func (t *Transport) Check(ctx context.Context, member uint64) error {
-	_, err := t.poll(ctx, member, presenceSubject, func(string) ([]byte, error) { return nil, t.Probe(ctx, member) })
+	_, err := t.poll(ctx, member, presenceSubject)
 	return err
 }
 
 // Examine is Check, and also returns Info.InSync and Info.Resting of the member.
 func (t *Transport) Examine(ctx context.Context, member uint64) (inSync, resting bool, err error) {
-	answer, err := t.poll(ctx, member, fitnessSubject, func(peerURL string) ([]byte, error) {
-		d, err := t.Describe(ctx, member, peerURL)
-		if err != nil {
-			return nil, err
-		}
-		if d.Member != member && d.Member != 0 {
-			return nil, fmt.Errorf("peer: another server answers at %s", peerURL)
-		}
-		return json.Marshal(fitness{d.InSync, d.Resting})
-	})
+	answer, err := t.poll(ctx, member, fitnessSubject)
 	var f fitness
 	if err == nil {
 		err = json.Unmarshal(answer, &f)
@@ -72,20 +63,18 @@ func (t *Transport) Examine(ctx context.Context, member uint64) (inSync, resting
 
 // Poll returns what Info.Poll of another member says on a subject. The errors are those of FetchReport.
 func (t *Transport) Poll(ctx context.Context, member uint64, subject string) ([]byte, error) {
-	overHTTP := func(string) ([]byte, error) { return t.fetch(ctx, member, pollPath+subject, t.admit) }
 	if t.Link(member).Err != nil { // the peer port responds before raft connections are accepted
-		return overHTTP("")
+		return t.fetch(ctx, member, pollPath+subject, t.admit)
 	}
-	answer, err := t.poll(ctx, member, subject, overHTTP)
+	answer, err := t.poll(ctx, member, subject)
 	if err == nil && answer == nil {
 		return nil, ErrNotServing
 	}
 	return answer, err
 }
 
-// poll asks a member, or calls overHTTP if its release takes no polls on a lane. If the lane turns out to be
-// broken, it asks once more.
-func (t *Transport) poll(ctx context.Context, member uint64, subject string, overHTTP func(peerURL string) ([]byte, error)) ([]byte, error) {
+// poll asks a member on a lane. If the lane turns out to be broken, it asks once more.
+func (t *Transport) poll(ctx context.Context, member uint64, subject string) ([]byte, error) {
 	if _, limited := ctx.Deadline(); !limited {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, dialTimeout)
@@ -98,9 +87,6 @@ func (t *Transport) poll(ctx context.Context, member uint64, subject string, ove
 		conn, err := t.remote(member).connect(ctx, urgentLane)
 		if err != nil {
 			return nil, err
-		}
-		if !conn.claim.polls {
-			return overHTTP(conn.url)
 		}
 		go conn.write(ctx, t.pollFrame(framePoll, question))
 		select {
@@ -148,7 +134,7 @@ func (t *Transport) answer(member uint64, question pollMessage) {
 	}
 	ctx, cancel := context.WithTimeout(t.ctx, writeTimeout)
 	defer cancel()
-	if conn, err := t.remote(member).connect(ctx, urgentLane); err == nil && conn.claim.polls {
+	if conn, err := t.remote(member).connect(ctx, urgentLane); err == nil {
 		conn.write(ctx, t.pollFrame(frameAnswer, m))
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 // A post is a message for a group on another member that does not pass through Dragonboat, whose one
 // worker stands still during every fsync. Like a raft message it may be lost or arrive twice. Members
-// say in the handshake that they take posts, so a member of an earlier release gets none.
+// say in the handshake that they take posts.
 
 const (
 	headerPosts = "X-Witan-Posts"

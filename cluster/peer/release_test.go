@@ -46,11 +46,7 @@ func TestProtocolIsNegotiated(t *testing.T) {
 func TestTooOldBinaryIsRejectedSoThatItStops(t *testing.T) {
 	a, b := pair(t)
 	b.cfg.Admit = func(uint64, *Claim) error { return ErrTooOld }
-	w := httptest.NewRecorder()
-	if reject(w, httptest.NewRequest(http.MethodGet, raftPath, nil), ErrTooOld); w.Code != http.StatusConflict {
-		t.Errorf("a binary that knows no versions gets %d", w.Code)
-	}
 	if err := a.Probe(t.Context(), bob); !errors.Is(err, ErrTooOld) {
-		t.Errorf("a binary that knows them: %v", err)
+		t.Errorf("got %v", err)
 	}
 }

@@ -10,7 +10,6 @@ import (
 )
 
 // A member tells another how it is with POST /report. What it says is not this package's business.
-// A member of 0.2.0 responds with 404, before it looks at the caller.
 
 const (
 	reportPath = "/report"
@@ -18,13 +17,8 @@ const (
 	maxReport = 8 << 20
 )
 
-// Reasons for which a member that runs gives no report. Compare with errors.Is.
-var (
-	// ErrNoReports means that the member's release does not know the request.
-	ErrNoReports = errors.New("its release does not report to other members")
-	// ErrNotServing means that the member does not serve clients yet.
-	ErrNotServing = errors.New("it does not serve clients yet")
-)
+// ErrNotServing means that a member gives no report, because it does not serve clients yet.
+var ErrNotServing = errors.New("it does not serve clients yet")
 
 // FetchReport returns what Info.Report of another member returns. It asks at all the member's peer
 // URLs at once, so that one which swallows packets does not use up ctx.
@@ -49,7 +43,7 @@ func (t *Transport) fetch(ctx context.Context, member uint64, request string, ad
 		}()
 	}
 	for range urls {
-		if i := <-done; failures[i] == nil || errors.Is(failures[i], ErrNoReports) || errors.Is(failures[i], ErrNotServing) {
+		if i := <-done; failures[i] == nil || errors.Is(failures[i], ErrNotServing) {
 			return reports[i], failures[i]
 		}
 	}
@@ -63,8 +57,6 @@ func (t *Transport) fetchAt(ctx context.Context, member uint64, peerURL, request
 		return err == nil, err
 	})
 	switch {
-	case errors.Is(err, errUnknownRequest):
-		return nil, t.confirmOlderRelease(ctx, member, peerURL)
 	case errors.Is(err, errOtherServer):
 		return nil, fmt.Errorf("peer: %w at %s", errOtherServer, peerURL)
 	case err != nil:
@@ -82,13 +74,11 @@ func (t *Transport) fetchAt(ctx context.Context, member uint64, peerURL, request
 	return report, nil
 }
 
-var errUnknownRequest = errors.New("it does not know the request")
-
 // checkReporter returns nil if a response to fetch comes from the member.
 func checkReporter(c *call, member uint64, admit func(uint64, *Claim) error) error {
 	switch status := c.resp.StatusCode; {
 	case status == http.StatusNotFound:
-		return errUnknownRequest
+		return errOtherServer
 	case Data(c.resp.Header.Get(headerData)) == DataNone:
 		return ErrNoData
 	case status != http.StatusOK && status != http.StatusNoContent:
@@ -99,19 +89,6 @@ func checkReporter(c *call, member uint64, admit func(uint64, *Claim) error) err
 		return errOtherServer
 	}
 	return nil
-}
-
-// confirmOlderRelease returns ErrNoReports if it is the member that has sent 404, as any server may.
-func (t *Transport) confirmOlderRelease(ctx context.Context, member uint64, peerURL string) error {
-	c, err := t.call(ctx, peerURL, member, http.MethodGet, "/members", http.Header{})
-	if err != nil {
-		return err
-	}
-	defer c.conn.Close()
-	if h := c.resp.Header; h.Get(headerClusterID) != Target(t.cfg.Cluster) || h.Get(headerMember) != Target(member) {
-		return fmt.Errorf("peer: another server answers at %s", peerURL)
-	}
-	return ErrNoReports
 }
 
 // serveReport responds to POST /report.

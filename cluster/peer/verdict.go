@@ -34,10 +34,8 @@ func (t *Transport) checkRefusal(c *call) error {
 	if c.challenge == "" {
 		return fmt.Errorf("%w, with status %d", errOtherServer, status)
 	}
-	if errors.Is(refusal, ErrForeignData) {
-		if err := c.checkSameChallenge(); err != nil {
-			return err
-		}
+	if errors.Is(refusal, ErrForeignData) && c.resp.Header.Get(headerNonce) != c.challenge {
+		return ErrProxied // the server has verified the proofs against another nonce than they cover
 	}
 	if err := c.exchange(http.MethodGet, "/members", http.Header{}); err != nil {
 		return err
@@ -48,24 +46,10 @@ func (t *Transport) checkRefusal(c *call) error {
 		return fmt.Errorf("%w, with status %d", errOtherServer, status)
 	}
 	// A recovered member rejects all its former peers as removed, even if they are a majority that still runs.
-	// A release that sends no headerData knows no bootstraps.
-	if own := t.founding(); errors.Is(refusal, ErrExpelled) && own != 0 && h.Get(headerData) != "" && h.Get(headerBootstrapID) != Target(own) {
+	if own := t.founding(); errors.Is(refusal, ErrExpelled) && own != 0 && h.Get(headerBootstrapID) != Target(own) {
 		refusal = ErrRecovered
 	}
 	return &VerdictError{By: by, Err: refusal}
-}
-
-// checkSameChallenge returns ErrProxied if the server has verified the proofs against another nonce than they cover.
-func (c *call) checkSameChallenge() error {
-	if c.resp.Header.Get(headerNonce) == "" { // releases up to 0.7.0 tell the connection's nonce only in a challenge
-		if err := c.exchange(http.MethodGet, raftPath, http.Header{"Connection": {"Upgrade"}, "Upgrade": {raftProtocol}}); err != nil {
-			return err
-		}
-	}
-	if c.resp.Header.Get(headerNonce) != c.challenge {
-		return ErrProxied
-	}
-	return nil
 }
 
 // reportRefusal calls Config.Refused if the failure of a call to a member is a refusal by the other side.

@@ -14,9 +14,8 @@ import (
 const (
 	// reportLife is how long the sync times in a peer's report count.
 	reportLife = 10 * time.Second
-	// reportFormat may get more fields at its end. Release 0.5.0 sends and reads the first minFields.
+	// reportFormat may get more fields at its end.
 	reportFormat = "priority=%d demoted=%t low=%d high=%d hold=%x term=%d for=%d"
-	minFields    = 4
 )
 
 // Priority is a member's --leader-priority.
@@ -106,7 +105,7 @@ func (t *Table) Hear(member uint64, text string) {
 	}
 	r := report{heard: time.Now()}
 	var left time.Duration
-	if n, _ := fmt.Sscanf(text, reportFormat, &r.priority, &r.demoted, &r.syncs.low, &r.syncs.high, &r.hold.Member, &r.hold.Term, &left); n < minFields {
+	if _, err := fmt.Sscanf(text, reportFormat, &r.priority, &r.demoted, &r.syncs.low, &r.syncs.high, &r.hold.Member, &r.hold.Term, &left); err != nil {
 		r = report{}
 	}
 	r.hold.Until = r.heard.Add(left)
@@ -195,16 +194,4 @@ func (t *Table) Demotion() (Demotion, bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.demotion, t.demoted
-}
-
-// Outranked reports whether this member might pass on a leadership that it is given.
-func (t *Table) Outranked() bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, r := range t.peers {
-		if r.priority > t.priority {
-			return true
-		}
-	}
-	return t.demoted
 }

@@ -82,13 +82,13 @@ func TestDemotionEndsWithTimeAndFastSyncs(t *testing.T) {
 					own.ObserveSync(step.sync)
 				}
 				peer.Hear(1, own.Report()+" later=1")
-				if got := peer.Of(1, []uint64{1}); got != (Rank{Slow: step.slow, Priority: 1}) || own.Outranked() != step.slow {
+				if got := peer.Of(1, []uint64{1}); got != (Rank{Slow: step.slow, Priority: 1}) {
 					t.Errorf("%v, step %d: %+v", lasts, i, got)
 				}
 			}
 		}
-		if peer.Hear(1, ""); peer.Outranked() {
-			t.Error("a member keeps its priority after going back to an earlier release")
+		if peer.Hear(1, ""); peer.Of(1, []uint64{1}) != (Rank{}) {
+			t.Error("a member keeps its priority without a report")
 		}
 	})
 }

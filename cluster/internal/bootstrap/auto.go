@@ -139,13 +139,13 @@ func whyNotEmpty(id *datadir.Identity, founder uint64, r *response) (why, help s
 		return "it holds a restored backup", healthlog.RestoredAdvice
 	case r.Data == peer.DataUnread:
 		return "it is opening its data", startInitialMembersAdvice
-	case r.Data != peer.DataNone && r.Data != "": // earlier releases do not say, and show only that no cluster has run
+	case r.Data == "":
+		return "a server other than witan answers there", healthlog.InitialMembersAdvice
+	case r.Data != peer.DataNone:
 		return "it holds data", noQuorumAdvice
-	case r.foreignTo(id) && r.Data == "":
-		return "it has other settings, or holds a restored backup", healthlog.InitialMembersAdvice
 	case r.foreignTo(id):
 		return "it has other settings", healthlog.InitialMembersAdvice
-	case r.Data != "" && r.Member != founder:
+	case r.Member != founder:
 		return "another member answers there", "give each member its own address in --initial-cluster"
 	}
 	return "", ""

@@ -25,17 +25,16 @@ func TestWhyNotEmpty(t *testing.T) {
 		want string // "" if it counts as empty
 	}{
 		"empty":                    {says("c", 2, 4, peer.DataNone), ""},
-		"a founder of 0.2.0":       {says("c", 0, 0, ""), ""},
+		"etcd with the same flags": {says("c", 0, 0, ""), "other than witan"},
 		"down":                     {response{err: syscall.ECONNREFUSED}, "connection refused"},
 		"restored":                 {says("d", 7, 4, peer.DataRestored), "restored backup"},
-		"restored by 0.2.0":        {says("d", 0, 0, ""), "restored backup"},
 		"starting":                 {says("c", 2, 4, peer.DataUnread), "opening its data"},
 		"with keys":                {says("c", 2, 4, peer.DataSome), "holds data"},
 		"a word of a later build":  {says("c", 2, 4, "archived"), "holds data"},
 		"another token":            {says("d", 7, 4, peer.DataNone), "other settings"},
 		"another number of groups": {says("c", 2, 1, peer.DataNone), "other settings"},
 		"another founder":          {says("c", 3, 4, peer.DataNone), "another member"},
-		"no witan":                 {says("", 0, 0, ""), "other settings"},
+		"no witan":                 {says("", 0, 0, ""), "other than witan"},
 	} {
 		why, help := whyNotEmpty(id, 2, &tc.response)
 		if !strings.Contains(why, tc.want) || (why == "") != (tc.want == "") || (help == "") != (why == "") {

@@ -17,15 +17,12 @@ var (
 	ErrChangePending = errors.New("membership: another change is in progress")
 )
 
-// olderCopy marks the text of ErrRolledBack. Release 0.5.0 looks for these words.
-const olderCopy = "is an older copy"
-
 // Reasons for which the cluster rejects a member that starts.
 var (
 	ErrExpelled = errors.New("cluster: the member has been permanently removed from the cluster")
 
 	ErrOtherInstance = errors.New("cluster: the member has started before from another data directory, which was wiped or replaced since; " + datadir.RejoinAdvice)
-	ErrRolledBack    = errors.New("cluster: the data directory " + olderCopy + " of the member's: it has started since from a newer one; " + datadir.RejoinAdvice)
+	ErrRolledBack    = errors.New("cluster: the data directory is an older copy of the member's: it has started since from a newer one; " + datadir.RejoinAdvice)
 )
 
 // ErrLeaving means that a member starts while its removal is in progress. It must not serve, and must not exit

@@ -9,7 +9,6 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/peer"
-	"github.com/witan-kv/witan/internal/formats"
 )
 
 // Join handles the request of a process without data to become a member. The process gets the id of
@@ -150,9 +149,8 @@ func (m *Manager) removeLost(ctx context.Context, r *Record, req *peer.JoinReque
 		}
 		return fmt.Errorf("cluster: member %s is running and is not replaced; stop it first, or remove it (witanctl member remove %s)", id, id)
 	}
-	// Silence is no proof: the member may be rebooting, while a process elsewhere has its flags. Releases before
-	// 0.4.0 do not listen while they join.
-	if !errors.Is(absence, peer.ErrNoData) && req.Supported >= formats.ClusterContinuity {
+	// Silence is no proof: the member may be rebooting, while a process elsewhere has its flags.
+	if !errors.Is(absence, peer.ErrNoData) {
 		return fmt.Errorf("cluster: member %s is not replaced, because no process without data responds at its peer URLs (%w); "+
 			"check the peer URLs of this process, and that its peer port is open", id, absence)
 	}
