@@ -104,8 +104,7 @@ func TestClusterReport(t *testing.T) {
 		}
 		resp.Body.Close()
 
-		// m2 is replaced by what 0.2.0 answers, and m1 by a port that answers nothing.
-		status := c.Nodes[2].Status()
+		// m2 is replaced by another HTTP server, and m1 by a port that answers nothing.
 		takePort := func(i int) net.Listener {
 			c.Stop(i)
 			l, err := c.Host(i).Listen(t.Context(), strings.TrimPrefix(c.Config(i).ListenPeerURLs[0], "http://"))
@@ -115,17 +114,12 @@ func TestClusterReport(t *testing.T) {
 			t.Cleanup(func() { l.Close() })
 			return l
 		}
-		older := http.NewServeMux()
-		older.HandleFunc("GET /members", func(w http.ResponseWriter, _ *http.Request) {
-			w.Header().Set("X-Etcd-Cluster-Id", fmt.Sprintf("%x", status.ClusterID))
-			w.Header().Set("X-Witan-Member", fmt.Sprintf("%x", status.ID))
-		})
 		port := takePort(2)
-		server := &http.Server{Handler: older}
+		server := &http.Server{Handler: http.NotFoundHandler()}
 		defer server.Close()
 		go func() { _ = server.Serve(port) }()
 		takePort(1)
-		awaitReport(t, address, "root:pw", "quorum=false m0=unready m1=unreachable m2=reachable", "m1 cannot be reached: it has not answered", "m2 runs an older release")
+		awaitReport(t, address, "root:pw", "quorum=false m0=unready m1=unreachable m2=unreachable", "m1 cannot be reached: it has not answered", "m2 cannot be reached: peer: another server answers")
 
 		// A survey may still run while its member closes.
 		awaitReport(t, second, "", "quorum=false")

@@ -5842,7 +5842,7 @@ components:
               peerURLs: { type: array, items: { type: string } }
               clientURLs: { type: array, items: { type: string } }
               isLearner: { type: boolean }
-              state: { type: string, description: '`ready`, `unready`, `reachable` (for a member that runs an older release), `unreachable` or `unstarted`. Future releases may add states.' }
+              state: { type: string, description: '`ready`, `unready`, `unreachable` or `unstarted`. Future releases may add states.' }
               reason: { type: string, description: The reason why the member is not ready. }
               figures: { $ref: '#/components/schemas/MemberFigures' }
         groups:

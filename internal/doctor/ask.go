@@ -19,11 +19,8 @@ type Asker interface {
 	Ask(ctx context.Context, endpoint string, q Question) (Response, error)
 }
 
-// Errors by which an Asker says that a member runs, but takes no questions.
-var (
-	ErrOlderRelease = errors.New("it runs an older release")
-	ErrStarting     = errors.New("it is starting")
-)
+// ErrStarting is how an Asker says that a member runs, but takes no questions yet.
+var ErrStarting = errors.New("it is starting")
 
 // Question is a GET.
 type Question struct {

@@ -82,8 +82,8 @@ func (f *Findings) checkQuorum(members []*Member) {
 	leaderless := slices.ContainsFunc(members, func(m *Member) bool { return m.leaderless })
 	joining := slices.ContainsFunc(members, func(m *Member) bool { return m.State == StateUnstarted && m.CatchUp != nil })
 	switch started := len(members) - count[StateUnstarted]; {
-	case count[StateReady] == 0 && leaderless && count[StateUnready]+count[StateReachable] <= started/2:
-		f.add(Problem, fmt.Sprintf("there is no quorum: %d of %d %ss can be reached", count[StateUnready]+count[StateReachable], started, noun),
+	case count[StateReady] == 0 && leaderless && count[StateUnready] <= started/2:
+		f.add(Problem, fmt.Sprintf("there is no quorum: %d of %d %ss can be reached", count[StateUnready], started, noun),
 			"Start the others, because a majority of the members must be running. If they are permanently lost, see docs/recovery.md.")
 	case started == 1:
 		f.add(Note, "the cluster has only one "+noun, "For high availability, run three members, so that one can fail. To add members, see docs/members.md.")
@@ -144,8 +144,6 @@ func (f *Findings) checkState(m *Member, members []*Member) {
 		f.add(Problem, m.label()+" cannot be reached: "+m.Reason, adviceFor(m, members))
 	case StateUnready:
 		f.checkUnready(m, members)
-	case StateReachable:
-		f.add(Note, m.label()+" runs an older release, which does not report to other members", "Check it from the command line instead: witanctl doctor")
 	}
 	if m.metrics["witan_is_leaving"] > 0 {
 		f.add(Warning, "the removal of "+m.label()+" is unfinished, and that member takes no writes",

@@ -13,7 +13,6 @@ import (
 const (
 	StateReady       = "ready"
 	StateUnready     = "unready"
-	StateReachable   = "reachable" // it runs, but does not say more; see ErrOlderRelease
 	StateUnreachable = "unreachable"
 	StateUnstarted   = "unstarted"
 )

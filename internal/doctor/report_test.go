@@ -62,9 +62,8 @@ func TestExamine(t *testing.T) {
 		b, c                error
 	}{
 		{own: "a", leader: "b"}, // the others know a later term
-		{own: "a", leader: "a", b: ErrOlderRelease, c: lost},
+		{own: "a", leader: "a", b: ErrStarting, c: lost},
 		{b: lost, c: lost, reason: "a reaches 1 of 3 voting members, and needs 2"},
-		{b: ErrOlderRelease, c: lost, reason: "a is not ready: no leader"},
 		{b: ErrStarting, c: lost, reason: "a is not ready: no leader"},
 	} {
 		r := Examine(t.Context(), "a", list, func(_ context.Context, id string) (Responses, error) {

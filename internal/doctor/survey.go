@@ -57,8 +57,6 @@ func (m *Member) ask(ctx context.Context, asker Asker) {
 		}
 	}
 	switch {
-	case errors.Is(m.err, ErrOlderRelease):
-		m.State = StateReachable
 	case errors.Is(m.err, ErrStarting):
 		m.State, m.leaderless = StateUnready, true
 	case errors.As(m.err, new(responseError)) && slices.Contains(m.ClientURLs, m.Endpoint):

@@ -135,8 +135,6 @@ func (s *Server) fetch(ctx context.Context, id string) (responses doctor.Respons
 	case err == nil:
 		err = json.Unmarshal(text, &responses)
 		return responses, err
-	case errors.Is(err, cluster.ErrNoReports):
-		return nil, doctor.ErrOlderRelease
 	case errors.Is(err, cluster.ErrNotServing):
 		return nil, doctor.ErrStarting
 	case ctx.Err() != nil:

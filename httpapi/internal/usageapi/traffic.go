@@ -3,13 +3,11 @@ package usageapi
 import (
 	"cmp"
 	"context"
-	"errors"
 	"net/http"
 	"strconv"
 	"sync"
 	"time"
 
-	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/internal/queryvalue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/internal/apierror"
@@ -62,8 +60,6 @@ func (s *Server) sample(ctx context.Context, member uint64, d time.Duration) *sa
 	switch {
 	case err == nil:
 		return sample
-	case errors.Is(err, cluster.ErrNoReports):
-		return &sampling.Sample{Error: "it runs a release before 0.5.0"}
 	case ctx.Err() != nil:
 		return &sampling.Sample{Error: "it has not responded in time"}
 	}

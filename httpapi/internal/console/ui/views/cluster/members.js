@@ -19,7 +19,7 @@ import { spare } from "./summary.js";
 /** @type {Record<string, [import("../../core/widgets.js").Tone, string]>} */
 const STATES = {
   ready: ["good", "Ready"], unready: ["warn", "Not ready"], unreachable: ["bad", "Unreachable"],
-  reachable: ["info", "Older release"], unstarted: ["plain", "Not started"],
+  unstarted: ["plain", "Not started"],
   silent: ["bad", "Not responding"], unknown: ["plain", "Unknown"],
 };
 
@@ -54,7 +54,7 @@ export function membersCard(report) {
     [h("div", { class: "row" }, h("strong", { title: `ID ${m.id}` }, nameOf(m)),
       leaderBadge(m, report), m.id === report.self && badge("plain", "this member"), m.isLearner && badge("info", "learner")),
     h("small", {}, printable(m.clientURLs[0] ?? m.peerURLs[0]))],
-    [badge(...stateOf(m)), m.state !== "reachable" && m.reason && h("small", { class: "reason" }, m.reason)],
+    [badge(...stateOf(m)), m.reason && h("small", { class: "reason" }, m.reason)],
     ...figuresOf(m),
     buttons(m, report),
   ]);
