@@ -16,6 +16,7 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/offline"
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/v3auth"
 	"github.com/witan-kv/witan/internal/v3kv"
@@ -107,10 +108,12 @@ func TestV3SpaceIsRestored(t *testing.T) {
 		}
 		clustertest.SameHashes(t, c)
 
-		held := clustertest.Prepare(t, clustertest.Options{}).Config(0)
-		held.MaxClusterVersion = 1
-		if _, err := offline.Restore(t.Context(), held.Offline(), bytes.NewReader(file), 0); err == nil || !strings.Contains(err.Error(), "--max-cluster-version") {
-			t.Errorf("a restore at version 1: %v", err)
+		for _, limit := range []int{formats.ClusterInitial, formats.ClusterGroups} {
+			held := clustertest.Prepare(t, clustertest.Options{}).Config(0)
+			held.MaxClusterVersion = limit
+			if _, err := offline.Restore(t.Context(), held.Offline(), bytes.NewReader(file), 0); err == nil || !strings.Contains(err.Error(), "--max-cluster-version") {
+				t.Errorf("a restore at version %d: %v", limit, err)
+			}
 		}
 	})
 }
@@ -132,16 +135,11 @@ func TestV3UsersAloneAreRestored(t *testing.T) {
 		if got, err := clustertest.Restore(t, clustertest.Options{}, file).Nodes[0].FlatAuth(t.Context()); err != nil || got.Encode() != want.Renumbered(got.Version).Encode() {
 			t.Errorf("got %+v, %v; want %s", got, err, want.Encode())
 		}
-		held := clustertest.Prepare(t, clustertest.Options{}).Config(0)
-		held.MaxClusterVersion = 1
-		if _, err := offline.Restore(t.Context(), held.Offline(), bytes.NewReader(file), 0); err == nil || !strings.Contains(err.Error(), "--max-cluster-version") {
-			t.Errorf("a restore at version 1: %v", err)
-		}
 	})
 }
 
-// A backup without keys and leases of v3 has a format of 0.2.0. However the cluster that is restored
-// from it comes by its v3 key space, no revision of the old one is used again.
+// A backup without keys and leases of v3 has a format of 0.2.0. The cluster that is restored
+// from it still uses no revision of the old one again.
 func TestRestoreWithoutV3DataReusesNoRevision(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
@@ -163,25 +161,23 @@ func TestRestoreWithoutV3DataReusesNoRevision(t *testing.T) {
 		emptied, _ := clustertest.Backup(t, old.Nodes[0])
 
 		for _, tt := range []struct {
-			name          string
-			file          []byte
-			held, version int
-			above         int64
+			name  string
+			file  []byte
+			above int64
 		}{
-			{"of version 1", before, 0, 3, 0},
-			{"emptied", emptied, 2, 2, deleted.Header.Revision},
-			{"emptied, and held", emptied, 1, 1, deleted.Header.Revision},
+			{"of version 1", before, 0},
+			{"emptied", emptied, deleted.Header.Revision},
 		} {
 			if !bytes.Contains(tt.file[:512], []byte(`"witan-backup/1"`)) {
 				t.Errorf("%s: the header is %q", tt.name, tt.file[:512])
 			}
 			c := clustertest.Prepare(t, clustertest.Options{})
 			cfg := c.Config(0).Offline()
-			cfg.MaxClusterVersion = tt.held
+			cfg.MaxClusterVersion = formats.ClusterContinuity
 			if _, err := offline.Restore(t.Context(), cfg, bytes.NewReader(tt.file), offline.DefaultIndexBump); err != nil {
 				t.Fatal(err)
 			}
-			if id := identity(t, c, 0); id.Required() != tt.version || id.ClaimsV3 { // the old cluster began at version 1
+			if id := identity(t, c, 0); id.Required() != formats.ClusterContinuity || id.ClaimsV3 { // the old cluster began at version 1
 				t.Errorf("%s: the identity is %+v", tt.name, id)
 			}
 			c.Restart(0)

@@ -9,7 +9,6 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/bootstrap"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/internal/durable"
-	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/v3auth"
 )
 
@@ -17,8 +16,8 @@ import (
 // enabled for both APIs, and with one user, root, whose password has the bcrypt hash rootHash. Its ids are
 // random, and c.InitialCluster is ignored. c.DataDir must be unused, as for Restore.
 func Found(c Config, rootHash string) error {
-	if c.MaxClusterVersion != 0 && c.MaxClusterVersion < formats.ClusterContinuity {
-		return fmt.Errorf("cluster: one set of users for both APIs needs cluster version %d; remove --max-cluster-version", formats.ClusterContinuity)
+	if err := c.checkVersionLimit("init"); err != nil {
+		return err
 	}
 	c.InitialCluster, c.Token = []bootstrap.Peer{{Name: c.Name, URLs: c.PeerURLs}}, rand.Text()
 	if err := c.validate("init"); err != nil {
@@ -28,7 +27,7 @@ func Found(c Config, rootHash string) error {
 	if err != nil {
 		return err
 	}
-	id.FirstVersion, id.V3Auth = formats.ClusterContinuity, new(v3auth.Table)
+	id.FirstVersion, id.V3Auth = firstVersion, new(v3auth.Table)
 	id.PeerURLs = c.PeerURLs // where a clone of this directory finds the original
 	id.Require(id.FirstVersion)
 	for !id.V3Auth.Enabled {

@@ -35,12 +35,10 @@ type Restored struct {
 	FirstIndex uint64 // the first change gets a higher index
 	Bumped     bool   // the numbers come from an exact bump
 
-	// Of the v3 API. FirstRevision is 0 if the cluster begins without it, and gains it when its version rises.
+	// Of the v3 API.
 	FlatKeys, Leases uint64
 	FlatUsers        UserReport
 	FirstRevision    int64
-
-	Unified bool // the setting; it is off in a cluster that is held below version 3, whatever the backup says
 
 	Etcd *EtcdReport // nil unless the file was a snapshot of etcd
 }
@@ -54,6 +52,9 @@ type Restored struct {
 // an error it holds no data, and is missing if it was. After a crash it holds a marker file, and no
 // member starts from it. Temporary files are on its disk.
 func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restored, err error) {
+	if err := c.checkVersionLimit("restore"); err != nil {
+		return Restored{}, err
+	}
 	existing, missing := splitMissing(c.DataDir)
 	in, err := c.openChecked(ctx, r, existing)
 	if err != nil {
@@ -78,8 +79,7 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 	if first.users > 0 {
 		v3Users = v3Users.Renumbered(first.users)
 	}
-	unified := info.Unified && first.version >= formats.ClusterContinuity
-	if unified {
+	if info.Unified {
 		v3Users = v3Users.WithUnified(true)
 	}
 	lock, err := claimEmpty(c.DataDir)
@@ -105,10 +105,8 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 		return Restored{}, err
 	}
 	id.FirstIndex, id.Lineage, id.ClaimsV3 = first.index, lineage, info.FoundedWithV3
-	if first.revision > 0 {
-		inheritV3(id, first.version)
-		id.V3Auth = v3Users
-	}
+	inheritV3(id)
+	id.V3Auth = v3Users
 	if id.Auth, err = auth.Decode(info.Auth); err != nil {
 		return Restored{}, err
 	}
@@ -122,7 +120,7 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 	return Restored{
 		Backup: info, Nodes: in.Nodes(), ClusterID: id.ClusterID, MemberID: id.MemberID, Groups: id.Groups, FirstIndex: max(first.index, first.clock),
 		FlatKeys: in.FlatKeys(), Leases: in.Leases(), FlatUsers: flatUsers, FirstRevision: int64(max(first.revision, first.clock)),
-		TreeUsers: treeUsers, Unified: unified, Bumped: first.exact, Etcd: etcdReport(in),
+		TreeUsers: treeUsers, Bumped: first.exact, Etcd: etcdReport(in),
 	}, nil
 }
 
@@ -141,6 +139,19 @@ func (c *Config) openChecked(ctx context.Context, r io.Reader, tempDir string) (
 
 func (c *Config) bootstrap() *bootstrap.Config {
 	return &bootstrap.Config{Name: c.Name, PeerURLs: c.PeerURLs, InitialCluster: c.InitialCluster, Token: c.Token, Groups: c.Groups}
+}
+
+// firstVersion is the cluster version at which Found and Restore begin a cluster. Lower ones have neither
+// one set of users for both APIs, nor numbers that follow the clock.
+const firstVersion = formats.ClusterContinuity
+
+// checkVersionLimit returns an error if c.MaxClusterVersion forbids firstVersion.
+func (c *Config) checkVersionLimit(command string) error {
+	if c.MaxClusterVersion == 0 || c.MaxClusterVersion >= firstVersion {
+		return nil
+	}
+	return fmt.Errorf("cluster: %s: the new cluster needs cluster version %d, but the limit is %d; raise or remove --max-cluster-version (WITAN_MAX_CLUSTER_VERSION)",
+		command, firstVersion, c.MaxClusterVersion)
 }
 
 // validate checks the settings of a command before the long work begins.
@@ -176,13 +187,11 @@ func loadStores(ctx context.Context, c *Config, in source, first start) (lineage
 		}
 	}()
 	stores := c.stores(&datadir.Identity{Groups: c.Groups, FirstIndex: first.index})
-	if first.revision > 0 {
-		l, err := loadV3(ctx, stores, in, first.revision)
-		if err != nil {
-			return "", err
-		}
-		loaders = append(loaders, l)
+	v3Loader, err := loadV3(ctx, stores, in, first.revision)
+	if err != nil {
+		return "", err
 	}
+	loaders = append(loaders, v3Loader)
 	var trees []*store.BulkLoader
 	for g := range c.Groups {
 		l, err := store.NewBulkLoader(stores.Options(groupid.Key(g)))
@@ -220,12 +229,9 @@ func loadStores(ctx context.Context, c *Config, in source, first start) (lineage
 // lineageOf hashes the backup's checksum and the settings of a restore. Members that were restored
 // differently get different lineages, and so belong to different clusters.
 func lineageOf(c *Config, checksum string, first start) string {
-	text := []string{checksum, strconv.Itoa(c.Groups), strconv.FormatUint(first.index, 10), c.Token}
-	if first.revision > 0 {
-		text = append(text, strconv.FormatUint(first.revision, 10))
-	}
-	if first.version >= formats.ClusterContinuity {
-		text = append(text, "version "+strconv.Itoa(first.version))
+	text := []string{
+		checksum, strconv.Itoa(c.Groups), strconv.FormatUint(first.index, 10), c.Token,
+		strconv.FormatUint(first.revision, 10), "version " + strconv.Itoa(firstVersion),
 	}
 	if first.mark == datadir.Numbered && len(c.InitialCluster) == 1 {
 		text = append(text, rand.Text()) // nobody has to agree, so a second restore need not repeat the cluster id

@@ -24,8 +24,8 @@ import (
 var restoredV3 = groupid.Added(groupid.V3Kind, 0)
 
 // inheritV3 makes an initial member's cluster begin with the v3 group, and with a version that allows it.
-func inheritV3(id *datadir.Identity, version int) {
-	id.FirstVersion = version
+func inheritV3(id *datadir.Identity) {
+	id.FirstVersion = firstVersion
 	id.Require(id.FirstVersion)
 	id.Inherited = []groupid.Kind{restoredV3.Kind}
 	id.Added = []datadir.AddedGroup{{Entry: restoredV3, Founders: id.InitialMemberIDs()}}

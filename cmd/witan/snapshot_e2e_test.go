@@ -78,7 +78,7 @@ func TestE2ESnapshotOfWitan(t *testing.T) {
 		t.Errorf("etcd's Go client: %q, %v", version, err)
 	}
 	wantSubcommand(t, []string{"verify", byLibrary}, 0, "nothing is wrong")
-	wantSubcommand(t, []string{"restore", "--from", file, "--data-dir", dir, "--max-cluster-version", "1"}, 1, "need cluster version 2")
+	wantSubcommand(t, []string{"restore", "--from", file, "--data-dir", dir, "--max-cluster-version", "1"}, 1, "needs cluster version 3")
 	wantSubcommand(t, []string{"restore", "--from", file, "--data-dir", dir}, 0, "nodes restored: 1", "v2 users restored: 1", "v3 users restored: 3")
 	wantSubcommand(t, []string{"verify", dir}, 0, "v2 users read: 1", "v3 users read: 3")
 

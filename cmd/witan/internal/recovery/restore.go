@@ -179,14 +179,11 @@ func printRestored(stdout io.Writer, from string, cfg *offline.Config, r *offlin
 	if r.Etcd == nil || r.Etcd.FromWitan {
 		fmt.Fprintf(stdout, "nodes restored: %d, of cluster %x as of index %d, %s\n", r.Nodes, r.Backup.ClusterID, r.Backup.Index, r.Backup.Time.Format(time.RFC3339))
 	}
-	if r.Backup.FlatUsed() && r.FirstRevision > 0 {
+	if r.Backup.FlatUsed() {
 		fmt.Fprintf(stdout, "v3 keys restored: %d, leases: %d, as of revision %d; new revisions are above %d, older ones count as compacted\n",
 			r.FlatKeys, r.Leases, r.Backup.Revision, r.FirstRevision)
 	}
-	printUsers(stdout, "restored", r.TreeUsers, r.FlatUsers, r.Unified)
-	if r.Backup.Unified && !r.Unified {
-		fmt.Fprintln(stdout, "the backup's cluster was unified, which needs cluster version 3; after the rise, run witanctl unify")
-	}
+	printUsers(stdout, "restored", r.TreeUsers, r.FlatUsers, r.Backup.Unified)
 	printDetached(stdout, r.Etcd)
 	printNoQuorum(stdout, &r.Backup)
 	fmt.Fprintf(stdout, "%s holds member %x of the new cluster %x; groups: %d, indexes above %d\n", cfg.DataDir, r.MemberID, r.ClusterID, r.Groups, r.FirstIndex)
