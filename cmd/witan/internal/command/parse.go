@@ -5,7 +5,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -64,23 +63,18 @@ func followsFlag(args []string, i int) bool {
 // split sorts the words into the command's own flags, call.ConfigArgs and call.Operands. They may come in any order,
 // which package flag does not allow; pflag would, but it reads -name as four letters. Each flag follows the rules of
 // package flag: it has one dash or two, and takes the next word unless it has "=" or is a boolean.
-//
-// Two exceptions keep released command lines working, and accept only what would otherwise be an error:
-//   - A source may begin with a dash if that file exists, as in "verify -old.wbk".
-//   - "--" makes operands of the words after it, but a command with a bounded number of them still finds its own
-//     flags after the first, as in "changes --from A -- -prefix --values".
+// All words after "--" are operands.
 func (c *Command) split(call *Call, flags *flag.FlagSet, args []string) (own []string, err error) {
-	dashes := len(args) // the index of "--"
 	for i := 0; i < len(args); i++ {
 		word, to := args[i], &call.Operands
 		name, _, hasValue := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(word, "-"), "-"), "=")
 		f := flags.Lookup(name)
 		switch {
-		case word == "-" || !strings.HasPrefix(word, "-"), i > dashes && (f == nil || i == dashes+1 || c.MaxOperands == Many):
+		case word == "-" || !strings.HasPrefix(word, "-"):
 			f = nil
 		case word == "--":
-			dashes = i
-			continue
+			call.Operands = append(call.Operands, args[i+1:]...)
+			return own, err
 		case f != nil:
 			to = &own
 		case name == "h", name == "help" && (!hasValue || c.Settings == NoSettings):
@@ -91,7 +85,7 @@ func (c *Command) split(call *Call, flags *flag.FlagSet, args []string) (own []s
 			}
 			if f != nil {
 				to = &call.ConfigArgs
-			} else if _, missing := os.Lstat(word); missing != nil || !c.Source {
+			} else {
 				err = cmp.Or(err, config.UnknownFlag(name, c.flagWords())) // --help may follow
 			}
 		}
