@@ -46,7 +46,6 @@ type archiveSource struct {
 	from, founding string
 	identityFiles  []string
 	zone           *time.Location // of the time that was asked for, and so of errors; nil is the local zone
-	needsNewest    bool           // --at latest fails if a scheduled backup has more
 }
 
 func (a *archiveSource) addFlags(set *flag.FlagSet) {
@@ -136,22 +135,18 @@ func (a *archiveSource) replay(ctx context.Context, at askedMoment, scratch stri
 	return got, err
 }
 
-// checkNewerBackup looks for scheduled backups that have gone on after the archive. The replay does not take
+// checkNewerBackup fails if scheduled backups may have gone on after the archive. The replay does not take
 // such a backup by itself, because the other members are restored with the moment that it prints.
 func (a *archiveSource) checkNewerBackup(ctx context.Context, target archive.Target, got *archive.Replayed, stderr io.Writer) error {
-	const newer = "a newer backup has changes that the archive lacks; to keep them, restore this file instead, without --at: "
-	const unknown = "cannot look for a newer backup beside the archive: "
-	anyway := "to restore the archive anyway, replace --at latest with --at " + timefmt.Format(got.At, a.zone)
+	anyway := "to use the archive anyway, replace --at latest with --at " + timefmt.Format(got.At, a.zone)
 	names, err := target.List(ctx, "")
+	if err != nil {
+		return fmt.Errorf("cannot look for a newer backup beside the archive: %w\n%s", err, anyway)
+	}
 	switch name, sameFounding := backups.NewerThan(got, names); {
-	case err != nil && a.needsNewest:
-		return fmt.Errorf("%s%w\n%s", unknown, err, anyway)
-	case err != nil:
-		command.Warn(stderr, unknown+err.Error())
-	case sameFounding && a.needsNewest:
-		return fmt.Errorf("%s%s\n%s", newer, shell.Quote(target.Path(name)), anyway)
 	case sameFounding:
-		command.Warn(stderr, newer+shell.Quote(target.Path(name)))
+		return fmt.Errorf("a newer backup has changes that the archive lacks; to keep them, use this file instead, and restore it without --at: %s\n%s",
+			shell.Quote(target.Path(name)), anyway)
 	case name != "" && a.founding == "":
 		command.Warn(stderr, "a backup of another timeline is newer than the archive; see what it holds with: witan verify "+shell.Quote(target.Path(name)))
 	}

@@ -57,7 +57,6 @@ func (r *restoration) openMoment(ctx context.Context, cfg *offline.Config, repor
 	if err := os.Remove(f.Name()); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
-	r.needsNewest = true
 	got, err := r.replay(ctx, at, scratch, f, report, stderr)
 	if err == nil {
 		_, err = f.Seek(0, io.SeekStart)
