@@ -11,22 +11,18 @@ configure) old=${2:-} ;;
 *) old= ;;
 esac
 
-# Releases before 0.12.0 have a lower cluster version. A package before 0.5.0 may be numbered 0.0.0~TIME.COMMIT.
+# These releases have cluster version 5, which this one raises.
 case "$old" in
-0.[0-9].* | 0.1[01].*)
+0.[7-9].* | 0.1[01].*)
   files=/etc/witan/witan.conf
   [ "$(readlink /usr/bin/etcd)" != witan ] || files="/etc/etcd/etcd.conf for etcd.service, or $files for witan.service"
   cat <<END
 witan: WARNING: once all members have restarted with this release, the cluster's version
 witan: rises, and releases before 0.12.0 refuse the data for good. A single member does so
 witan: at its next start, also after a crash or a reboot. Make a backup now.
-witan: To keep the way back open, add one of these lines BEFORE the restart,
+witan: To keep the way back open, add this line BEFORE the restart,
 witan: to $files:
-witan:   WITAN_MAX_CLUSTER_VERSION=5   to go back to any release from 0.7.0 to 0.11.0
-witan:   WITAN_MAX_CLUSTER_VERSION=4   to go back to release 0.6.0
-witan:   WITAN_MAX_CLUSTER_VERSION=3   to go back to release 0.5.0 or 0.4.0
-witan:   WITAN_MAX_CLUSTER_VERSION=2   to go back to release 0.3.0
-witan:   WITAN_MAX_CLUSTER_VERSION=1   to go back to release 0.2.0
+witan:   WITAN_MAX_CLUSTER_VERSION=5
 witan: See "Go back" in /usr/share/doc/witan/upgrade.md.
 END
   ;;

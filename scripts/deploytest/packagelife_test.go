@@ -13,7 +13,7 @@ import (
 )
 
 // A release with a lower cluster version than this build's.
-const earlierRelease, earlierCommit = "0.6.0", "4f397a1c"
+const earlierRelease, earlierCommit = "0.11.0", "c31cfb14"
 
 // TestLongPackageLife follows a machine that comes from Debian's etcd, in a copy of this machine.
 func TestLongPackageLife(t *testing.T) {
@@ -48,7 +48,7 @@ func TestLongPackageLife(t *testing.T) {
 		})
 		step(t, "upgrade by the advice", func(t *testing.T) {
 			out := s.sh(t, "dpkg --install /packages/new/*.deb")
-			advice := regexp.MustCompile(`(?s)(/etc/\S+) for etcd.service.* (\S+=\d+) +to go back to release ` + earlierRelease).FindStringSubmatch(out)
+			advice := regexp.MustCompile(`(?s)(/etc/\S+) for etcd.service.* (\S+=\d+)`).FindStringSubmatch(out)
 			if advice == nil {
 				t.Fatalf("no advice for etcd.service in:\n%s", out)
 			}
