@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/witan-kv/witan/internal/archive"
@@ -12,18 +11,18 @@ import (
 // write acknowledged before the call. It needs a quorum. The caller writes the backup, and must close it
 // before the node.
 func (n *Node) OpenBackup(ctx context.Context) (*store.Backup, error) {
-	return n.groups.OpenBackup(ctx, cmp.Or(n.cfg.ProgramVersion, n.cfg.Version))
+	return n.groups.OpenBackup(ctx, n.cfg.ProgramVersion)
 }
 
 // OpenLocalBackup is OpenBackup for a member that is cut off. The backup has what this member knows to be
 // committed, which may not be every acknowledged write, and is marked with NoQuorum.
 func (n *Node) OpenLocalBackup() (*store.Backup, error) {
-	return n.groups.OpenLocalBackup(cmp.Or(n.cfg.ProgramVersion, n.cfg.Version))
+	return n.groups.OpenLocalBackup(n.cfg.ProgramVersion)
 }
 
 // ArchiveMember returns what the server's continuous backup needs of this member. Other programs cannot use it.
 func (n *Node) ArchiveMember() archive.Member {
-	return n.groups.ArchiveMember(n.cfg.Name, cmp.Or(n.cfg.ProgramVersion, n.cfg.Version))
+	return n.groups.ArchiveMember(n.cfg.Name, n.cfg.ProgramVersion)
 }
 
 // CutOff returns a channel that is closed if the member knows no leader and reaches no majority of the voters,

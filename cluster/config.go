@@ -36,23 +36,18 @@ const (
 type Peer = bootstrap.Peer
 
 // JoinMode selects how a member without data finds its cluster.
-type JoinMode string
+type JoinMode = startup.JoinMode
 
-// The join modes.
+// The join modes, which package startup explains.
 const (
-	JoinNew      JoinMode = "new"      // bootstrap the cluster of InitialCluster with the others
-	JoinExisting JoinMode = "existing" // join InitialCluster's running members, which must know this one (docs/internals/v2-contract.md §5.3)
-	JoinAuto     JoinMode = "auto"     // join if the others know a cluster, or bootstrap one when all of them are empty
-	JoinOnly     JoinMode = "only"     // join by way of any URL of InitialCluster, or of a member that calls; never bootstrap
+	JoinNew      = startup.JoinNew
+	JoinExisting = startup.JoinExisting
+	JoinAuto     = startup.JoinAuto
+	JoinOnly     = startup.JoinOnly
 )
 
-// Retention says how much history the v3 key space keeps. A revision is compacted when it is older
-// than Age and also followed by more than Revisions others. The zero value means an hour and 100,000.
-type Retention struct {
-	Age       time.Duration
-	Revisions int64
-	All       bool // only clients compact
-}
+// Retention says how much history the v3 key space keeps.
+type Retention = v3group.Retention
 
 // Config is everything a Node needs to know to start. Open copies it.
 type Config struct {
@@ -72,11 +67,6 @@ type Config struct {
 	RequireAuth bool
 	// ErrIfNoAuth, if not nil, is what Open returns if neither API has auth, before the member serves any client.
 	ErrIfNoAuth error
-
-	// GuardRestore has no effect.
-	//
-	// Deprecated: A restored member always looks for its former cluster until it has a peer.
-	GuardRestore bool
 
 	// StrictReconfig rejects membership changes after which the started
 	// members would not be a quorum.
@@ -148,7 +138,7 @@ type Config struct {
 	// Version is the etcd version that the member claims. Empty means the cluster's: see
 	// Node.EtcdVersion.
 	Version string
-	// ProgramVersion names this build in backups. Without it they name Version.
+	// ProgramVersion names this build in backups.
 	ProgramVersion string
 }
 
@@ -236,11 +226,11 @@ func (c *Config) startup() *startup.Config {
 		GroupSet: groupset.Config{
 			EventHistory: c.EventHistory, MemoryLimit: c.MemoryLimit, MaxRequestBytes: c.MaxRequestBytes, SnapshotCount: c.SnapshotCount,
 			Timing: raftlog.NewTiming(c.Heartbeat, c.ElectionTimeout), Now: c.Now, SyncDelay: c.SyncDelay, Logger: c.Logger,
-			V3Config: v3group.Config{Retention: v3group.Retention(c.Retention), QuotaBytes: c.QuotaBytes, MaxTxnOps: c.MaxTxnOps, WallClock: c.WallClock},
+			V3Config: v3group.Config{Retention: c.Retention, QuotaBytes: c.QuotaBytes, MaxTxnOps: c.MaxTxnOps, WallClock: c.WallClock},
 
 			KeepVersions: c.KeepVersions,
 		},
-		Join:            startup.JoinMode(c.Join),
+		Join:            c.Join,
 		ForceNewCluster: c.ForceNewCluster, StrictReconfig: c.StrictReconfig, MaxLearners: c.MaxLearners, RequireAuth: c.RequireAuth,
 		ErrIfNoAuth: c.ErrIfNoAuth, PeerHosts: c.PeerHosts,
 		ListenPeerURLs: c.ListenPeerURLs, ClientURLs: c.AdvertiseClientURLs, PeerVersions: c.peerVersions, Logger: c.Logger,

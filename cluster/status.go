@@ -53,7 +53,6 @@ type GroupStatus struct {
 	RaftIndex uint64   // applied here
 	Index     uint64   // frontier here
 	Hash      uint64   // running hash of everything applied up to RaftIndex
-	Skipped   uint64   // always 0: a member stops at a log entry that it cannot read
 	Voters    []uint64 // the members that make the group's quorums, ascending, as far as applied here
 	Keys      store.Stats
 
@@ -74,9 +73,6 @@ type AddedStatus struct {
 // UpgradeStatus is one member's view of the cluster's version, which says what its members may store
 // and send. It rises by itself when all members support a newer one.
 type UpgradeStatus = upgrade.Status
-
-// UpgradeWait names a member that keeps the cluster's version from rising, and the reason.
-type UpgradeWait = upgrade.Wait
 
 // Follower holds the statistics of replication to one other member.
 type Follower struct {

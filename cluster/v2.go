@@ -6,31 +6,20 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/internal/v2groups"
-	"github.com/witan-kv/witan/internal/changelist"
 	"github.com/witan-kv/witan/internal/timeindex"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
 
 // Answer is the result of Do, Get or Watch, with the indexes for the response headers.
-type Answer struct {
-	Event     *store.Event   // nil for a watch and for a rejected request
-	Batch     []*store.Event // the events of a store.OpBatch, in place of Event
-	Tree      *store.Tree    // contents of the directory that was read, or nil; the caller closes it
-	Index     uint64         // X-Etcd-Index
-	RaftIndex uint64         // X-Raft-Index: the log position applied on this member
-	Term      uint64         // X-Raft-Term
-
-	History *store.RevisionPage // the result for Read.History, in place of Event
-	Changes *changelist.Page    // the same for Read.Changes
-}
+type Answer = v2groups.Response
 
 // answer returns r with the raft term and index that clients see.
-func (n *Node) answer(r v2groups.Response) Answer {
+func (n *Node) answer(r Answer) Answer {
 	if offset := n.groups.Meta.Offset; r.Term != 0 { // an invalid request has reached no group
 		r.Term, r.RaftIndex = offset.Term(r.Term), offset.Index(r.RaftIndex)
 	}
-	return Answer(r)
+	return r
 }
 
 // Errors of requests, other than *store.Error. Compare with errors.Is.
@@ -67,25 +56,7 @@ func (n *Node) Do(ctx context.Context, cmd store.Command, seen uint64) (Answer, 
 func (n *Node) ReadOnly() bool { return n.groups.Disk.Low() }
 
 // Read is a request for Get.
-type Read struct {
-	Key       store.Key
-	Recursive bool
-	Quorum    bool   // linearizable, by ReadIndex; otherwise from local state
-	Seen      uint64 // the client's X-Etcd-Index: the response is not older (docs/internals/design.md §3)
-	At        uint64 // read the tree as it was right after this index; 0 means now
-
-	// History, if set, asks for the past changes of the key and not for its node.
-	History *store.RevisionQuery
-
-	// Time, if set, chooses At by a time, which needs a quorum. The Node fills in Started.
-	Time *timeindex.Query
-
-	// Partial allows a listing of the past that lacks the keys of store.Tree.Unknown.
-	Partial bool
-
-	// Changes, if set, asks for the list of changes at and below the key.
-	Changes *changelist.Query
-}
+type Read = v2groups.Read
 
 // Get reads a key or a directory. The contents of a directory are in Answer.Tree, which the caller
 // must close. A *store.Error, such as for a missing key, comes with a valid Answer.Index.
@@ -93,7 +64,7 @@ func (n *Node) Get(ctx context.Context, r Read) (Answer, error) {
 	if r.Time != nil {
 		r.Time = &timeindex.Query{At: r.Time.At, Now: r.Time.Now, Started: n.parts.Started}
 	}
-	found, err := n.keys.Get(ctx, v2groups.Read(r))
+	found, err := n.keys.Get(ctx, r)
 	return n.answer(found), err
 }
 

@@ -20,17 +20,6 @@ const (
 	CodeEventIndexCleared = Code(apierror.V2EventIndexCleared)
 )
 
-// Codes that the store never gives. They remain for programs that were written against a release.
-const (
-	CodeUnauthorized      = Code(apierror.V2Unauthorized)
-	CodePrevValueRequired = Code(apierror.V2PrevValueRequired)
-	CodeTTLNaN            = Code(apierror.V2TTLNaN)
-	CodeInvalidForm       = Code(apierror.V2InvalidForm)
-	CodeRefreshValue      = Code(apierror.V2RefreshValue)
-	CodeRefreshTTLNeeded  = Code(apierror.V2RefreshTTLNeeded)
-	CodeWatcherCleared    = Code(apierror.V2WatcherCleared)
-)
-
 // Error is what the tree rejects. A rejected command is a normal result, not a failure of the store,
 // and gives the same Error on every replica.
 type Error struct {

@@ -55,7 +55,6 @@ type Options struct {
 const (
 	DefaultHistory       = 100_000
 	DefaultFlushInterval = replicated.DefaultFlushInterval // 250 ms
-	DefaultCacheBytes    = replicated.DefaultCacheBytes    // 128 MiB, of all groups together
 )
 
 func (o *Options) setDefaults() {

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/internal/replicated"
 )
 
 // TestRandomCommands drives a store and a plain model with the same random
@@ -20,7 +21,7 @@ func TestRandomCommands(t *testing.T) {
 	root := t.TempDir()
 	rapid.Check(t, func(rt *rapid.T) {
 		o := store.Options{
-			CacheBytes:    rapid.SampledFrom([]int64{1, 16 << 10, store.DefaultCacheBytes}).Draw(rt, "cache"),
+			CacheBytes:    rapid.SampledFrom([]int64{1, 16 << 10, replicated.DefaultCacheBytes}).Draw(rt, "cache"),
 			Groups:        rapid.SampledFrom([]int{1, 4}).Draw(rt, "groups"),
 			FirstIndex:    3,
 			History:       rapid.SampledFrom([]int{1, 7, 40, 100_000}).Draw(rt, "history"),

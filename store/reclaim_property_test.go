@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/internal/replicated"
 )
 
 // TestRandomReclaims cuts the history at random between random commands and accidents. Results, the
@@ -17,7 +18,7 @@ func TestRandomReclaims(t *testing.T) {
 	root := t.TempDir()
 	rapid.Check(t, func(rt *rapid.T) {
 		o := store.Options{
-			CacheBytes:    rapid.SampledFrom([]int64{1, 16 << 10, store.DefaultCacheBytes}).Draw(rt, "cache"),
+			CacheBytes:    rapid.SampledFrom([]int64{1, 16 << 10, replicated.DefaultCacheBytes}).Draw(rt, "cache"),
 			Groups:        rapid.SampledFrom([]int{1, 4}).Draw(rt, "groups"),
 			FirstIndex:    3,
 			History:       rapid.SampledFrom([]int{7, 100_000}).Draw(rt, "history"),

@@ -20,7 +20,7 @@ import (
 func (s *starter) storeAddress(ctx context.Context) error {
 	self, _ := s.Members.State.Record(s.id.MemberID)
 	given, invalid := membership.ParsePeerURLs(s.cfg.PeerURLs)
-	if s.cfg.Join != joinOnly || invalid != nil || slices.Equal(self.PeerURLs, given) {
+	if s.cfg.Join != JoinOnly || invalid != nil || slices.Equal(self.PeerURLs, given) {
 		return nil
 	}
 	if err := s.checkNoRival(ctx, 1); err != nil { // until Publish, a clone takes its original for itself
@@ -44,7 +44,7 @@ const locatePause = 2 * time.Second
 // locateMembers looks for the other members at --join until this one serves. If all have a new address or scheme,
 // no stored URL works. A URL found here is tried after the stored ones, and the handshake checks who is there.
 func (s *starter) locateMembers(ctx context.Context) {
-	for directory := s.Members.Directory; s.cfg.Join == joinOnly; {
+	for directory := s.Members.Directory; s.cfg.Join == JoinOnly; {
 		select {
 		case <-time.After(locatePause):
 		case <-s.Life.Entered(lifecycle.Serving):

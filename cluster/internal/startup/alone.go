@@ -24,7 +24,7 @@ const rivalPause = 5 * time.Second
 // isLone reports whether that rule applies. The table must be current. The result holds until changed is closed.
 func (s *starter) isLone() (lone bool, changed <-chan struct{}) {
 	only, changed := s.Members.State.OnlyMember(s.id.MemberID)
-	return only && s.cfg.Join == joinOnly && s.id.Lineage == "" && len(s.Members.State.Table().Removed) == 0, changed
+	return only && s.cfg.Join == JoinOnly && s.id.Lineage == "" && len(s.Members.State.Table().Removed) == 0, changed
 }
 
 // checkNoRival returns an error if this member is lone, and another cluster of at least minSize members runs.

@@ -15,11 +15,11 @@ func createIdentity(ctx context.Context, c *Config) (id *datadir.Identity, err e
 		return nil, err
 	}
 	switch c.Join {
-	case joinExisting:
+	case JoinExisting:
 		id, err = c.JoinExisting(ctx)
-	case joinAuto:
+	case JoinAuto:
 		id, err = c.JoinOrBootstrap(ctx)
-	case joinOnly:
+	case JoinOnly:
 		id, err = c.JoinOnly(ctx)
 	default:
 		id, err = c.Found(ctx)
@@ -39,7 +39,7 @@ func createIdentity(ctx context.Context, c *Config) (id *datadir.Identity, err e
 // If the member may replace itself and its directory holds nothing of value, the directory is
 // emptied and again is true.
 func discardRejectedInitialMember(c *Config, openErr error) (again bool, err error) {
-	if !isAny(openErr, peer.ErrForeignData, peer.ErrOtherCluster, membership.ErrExpelled) || c.Join != joinAuto || !c.ReplaceLostSelf {
+	if !isAny(openErr, peer.ErrForeignData, peer.ErrOtherCluster, membership.ErrExpelled) || c.Join != JoinAuto || !c.ReplaceLostSelf {
 		return false, nil
 	}
 	if has, err := datadir.HasIdentity(c.DataDir); !has {

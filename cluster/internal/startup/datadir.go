@@ -45,7 +45,7 @@ func (s *starter) claimDataDir(ctx context.Context) error {
 	case s.id == nil:
 		s.id, err = createIdentity(ctx, s.cfg)
 	case s.cfg.ForceNewCluster: // a new cluster may be forced from a copy
-	case s.cfg.Join == joinOnly && s.id.Started:
+	case s.cfg.Join == JoinOnly && s.id.Started:
 		err = s.cfg.CheckNotRunning(ctx, s.id, s.cfg.Contacts())
 	default:
 		err = s.cfg.CheckNotRunning(ctx, s.id, nil)

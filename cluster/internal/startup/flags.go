@@ -32,14 +32,14 @@ func (s *starter) warnIfRenamed() {
 
 // memberFlags returns the settings that the member table overrides.
 func (c *Config) memberFlags(id *datadir.Identity) healthlog.Flags {
-	f := healthlog.Flags{PeerURLs: c.PeerURLs, ListenPeerURLs: c.ListenPeerURLs, Keyed: c.Join == joinOnly, DataDir: c.DataDir}
-	f.New = c.Join != joinOnly && c.Join != joinAuto && c.Join != joinExisting
+	f := healthlog.Flags{PeerURLs: c.PeerURLs, ListenPeerURLs: c.ListenPeerURLs, Keyed: c.Join == JoinOnly, DataDir: c.DataDir}
+	f.New = c.Join != JoinOnly && c.Join != JoinAuto && c.Join != JoinExisting
 	if len(id.Members) == 1 && !id.Joined && id.Lineage == "" {
 		f.FoundedAloneAt = id.Members[0].PeerURLs
 	}
 	for _, p := range c.InitialCluster {
 		f.ListedURLs = append(f.ListedURLs, p.URLs...)
-		if p.Name != c.Name && c.Join != joinOnly { // which may list machines that have yet to join
+		if p.Name != c.Name && c.Join != JoinOnly { // which may list machines that have yet to join
 			f.Others = append(f.Others, peer.Member{Name: p.Name, PeerURLs: p.URLs})
 		}
 	}

@@ -25,7 +25,7 @@ func (s *starter) isRestoredAlone() bool {
 
 // checkRestoredStart returns an error if this member comes from a restore, and must not begin to serve.
 func (s *starter) checkRestoredStart(ctx context.Context) error {
-	if s.cfg.Join == joinOnly && s.isRestored() && isFounding(s.id) {
+	if s.cfg.Join == JoinOnly && s.isRestored() && isFounding(s.id) {
 		return s.refuseRestore(s.cfg.CheckRestoredAlone(ctx, s.id))
 	}
 	// A dead machine must not delay the start. watchForRival finds a cluster that responds more slowly.
@@ -39,7 +39,7 @@ func (s *starter) checkNoLiveCluster(ctx context.Context, minSize int) error {
 	if !s.isRestoredAlone() {
 		return nil
 	}
-	return s.refuseRestore(s.cfg.CheckNoLiveCluster(ctx, s.id, minSize, s.cfg.Join == joinOnly))
+	return s.refuseRestore(s.cfg.CheckNoLiveCluster(ctx, s.id, minSize, s.cfg.Join == JoinOnly))
 }
 
 // watchForeignMembers stops this member if another cluster runs in place of its peers. That is how a member
@@ -63,7 +63,7 @@ func (s *starter) refuseRestore(err error) error {
 	}
 	rejoin := "start again, and this member joins it"
 	flag := "--join"
-	if s.cfg.Join != joinOnly {
+	if s.cfg.Join != JoinOnly {
 		rejoin = "add this machine to that cluster again"
 		flag = "--initial-cluster"
 	}

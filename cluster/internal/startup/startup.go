@@ -30,13 +30,15 @@ import (
 	"github.com/witan-kv/witan/internal/wakeup"
 )
 
-// JoinMode is cluster.JoinMode. All values but these bootstrap a new cluster.
+// JoinMode selects how a member without data finds its cluster. "" is JoinNew.
 type JoinMode string
 
+// The join modes.
 const (
-	joinExisting JoinMode = "existing"
-	joinAuto     JoinMode = "auto"
-	joinOnly     JoinMode = "only"
+	JoinNew      JoinMode = "new"      // bootstrap the cluster of InitialCluster with the others
+	JoinExisting JoinMode = "existing" // join InitialCluster's running members, which must know this one (docs/internals/v2-contract.md §5.3)
+	JoinAuto     JoinMode = "auto"     // join if the others know a cluster, or bootstrap one when all of them are empty
+	JoinOnly     JoinMode = "only"     // join by way of any URL of InitialCluster, or of a member that calls; never bootstrap
 )
 
 // Config holds the valid settings of a member, sorted by the part that reads them. cluster.Config explains them.

@@ -13,15 +13,25 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// Read is cluster.Read, which explains the fields.
+// Read is a request for Get.
 type Read struct {
-	Key               store.Key
-	Recursive, Quorum bool
-	Seen, At          uint64
-	History           *store.RevisionQuery
-	Time              *timeindex.Query
-	Partial           bool
-	Changes           *changelist.Query
+	Key       store.Key
+	Recursive bool
+	Quorum    bool   // linearizable, by ReadIndex; otherwise from local state
+	Seen      uint64 // the client's X-Etcd-Index: the response is not older (docs/internals/design.md §3)
+	At        uint64 // read the tree as it was right after this index; 0 means now
+
+	// History, if set, asks for the past changes of the key and not for its node.
+	History *store.RevisionQuery
+
+	// Time, if set, chooses At by a time, which needs a quorum. cluster.Node fills in Started.
+	Time *timeindex.Query
+
+	// Partial allows a listing of the past that lacks the keys of store.Tree.Gaps.
+	Partial bool
+
+	// Changes, if set, asks for the list of changes at and below the key.
+	Changes *changelist.Query
 }
 
 // ErrIndexNotReached means that WaitIndex has timed out.

@@ -27,11 +27,12 @@ const (
 	forDisk    = "disk"
 )
 
-// Retention is cluster.Retention.
+// Retention says how much history the v3 key space keeps. A revision is compacted when it is older
+// than Age and also followed by more than Revisions others. The zero value means an hour and 100,000.
 type Retention struct {
 	Age       time.Duration
 	Revisions int64
-	All       bool
+	All       bool // only clients compact
 }
 
 var defaultRetention = Retention{Age: time.Hour, Revisions: 100_000}

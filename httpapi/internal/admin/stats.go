@@ -157,7 +157,7 @@ type groupStats struct {
 	Index     uint64   `json:"index"`
 	Hash      string   `json:"hash"`
 	Voters    []string `json:"voters"`
-	Skipped   uint64   `json:"skippedEntries"` // log entries that could not be decoded
+	Skipped   uint64   `json:"skippedEntries"` // always 0: a member stops at a log entry that it cannot read
 
 	StoreBytes int64 `json:"storeBytes"` // on the disk
 }
@@ -215,7 +215,7 @@ func (s *Server) handleGroupStats(w http.ResponseWriter, _ *http.Request) {
 	for _, g := range status.Groups {
 		groups = append(groups, groupStats{
 			Group: g.Group, Leader: formatID(g.Leader), Term: g.Term,
-			RaftIndex: g.RaftIndex, Index: g.Index, Hash: strconv.FormatUint(g.Hash, 16), Voters: formatIDs(g.Voters), Skipped: g.Skipped,
+			RaftIndex: g.RaftIndex, Index: g.Index, Hash: strconv.FormatUint(g.Hash, 16), Voters: formatIDs(g.Voters),
 			StoreBytes: g.StoreBytes,
 		})
 	}
