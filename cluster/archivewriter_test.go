@@ -33,7 +33,7 @@ func runArchiveWriter(t *testing.T, n *cluster.Node, target archive.Target) (sto
 // archivedFiles returns the number of stores in each base, and all records.
 func archivedFiles(t *testing.T, target archive.Target) (stores []int, records []archive.Record) {
 	t.Helper()
-	names, _ := archive.Walk(t.Context(), target, archive.Root)
+	names, _ := archivetest.Walk(t.Context(), target, archive.Root, archive.ParseName)
 	for _, n := range names {
 		file, _ := target.Get(t.Context(), n.String())
 		if n.Base {
@@ -138,8 +138,8 @@ func TestLatestPassesOverMisdatedChain(t *testing.T) {
 			stop()
 		}
 		r := archive.Reader{Target: target, Load: (&offline.Config{DataDir: t.TempDir(), Logger: zerolog.Nop()}).LoadBase}
-		if err := r.Open(t.Context()); err != nil || time.Until(r.Spans()[1].To) < time.Minute {
-			t.Fatalf("no chain is misdated: %v, %v", r.Spans(), err)
+		if err := r.Open(t.Context()); err != nil || time.Until(r.End()) < time.Minute {
+			t.Fatalf("no chain is misdated: %v, %v", r.End(), err)
 		}
 		if got, err := r.Replay(t.Context(), archive.Latest, io.Discard); err != nil || got.Member != c.Config(1).Name {
 			t.Errorf("got %+v, %v", got, err)

@@ -40,9 +40,12 @@ func TestVersionsSurviveTheReplacementOfEveryMember(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			nodes, err := a.Tree.ReadAll()
-			unknown := fmt.Sprint(a.Tree.Unknown())
-			if a.Tree.Close(); err != nil || len(nodes) != 1 || nodes[0].Nodes[0].Value != "good" || unknown != "[/app/alive]" {
+			nodes, err := clustertest.ReadAll(a.Tree)
+			var unknown []string
+			for _, gap := range a.Tree.Gaps() {
+				unknown = append(unknown, gap.Path)
+			}
+			if a.Tree.Close(); err != nil || len(nodes) != 1 || nodes[0].Nodes[0].Value != "good" || fmt.Sprint(unknown) != "[/app/alive]" {
 				t.Errorf("the root had %v, and %s are unknown: %v", nodes, unknown, err)
 			}
 		}

@@ -34,7 +34,7 @@ func mustGet(t *testing.T, n *cluster.Node, r cluster.Read) cluster.Answer {
 	}
 	if a.Tree != nil {
 		defer a.Tree.Close()
-		if a.Event.Node.Nodes, err = a.Tree.ReadAll(); err != nil {
+		if a.Event.Node.Nodes, err = clustertest.ReadAll(a.Tree); err != nil {
 			t.Fatalf("read what is in %s: %v", r.Key, err)
 		}
 	}

@@ -129,7 +129,7 @@ func TestSlowClientIsGivenUpOnlyForTheDisk(t *testing.T) {
 				go func() {
 					_, _ = listing.Tree.Next()
 					<-client
-					_, err := listing.Tree.ReadAll()
+					_, err := clustertest.ReadAll(listing.Tree)
 					errs <- err
 				}()
 				putMegabytes(t, n, 50, 1)

@@ -88,7 +88,7 @@ func TestV3SpaceIsRestored(t *testing.T) {
 		want := spaceKeys(t, s, 0)
 		file, _ := clustertest.Backup(t, old.Nodes[0])
 		nodetest.V3Put(t, s, "after the backup", "", 0)
-		if r, err := offline.VerifyBackup(bytes.NewReader(file)); err != nil || r.FlatKeys != 3 || r.Leases != 2 || r.Revision != revision {
+		if r, err := offline.VerifyBackup(t.Context(), bytes.NewReader(file)); err != nil || r.FlatKeys != 3 || r.Leases != 2 || r.Revision != revision {
 			t.Fatalf("%+v, %v", r, err)
 		}
 
@@ -129,7 +129,7 @@ func TestV3UsersAloneAreRestored(t *testing.T) {
 			t.Fatal(err)
 		}
 		file, _ := clustertest.Backup(t, old)
-		if r, err := offline.VerifyBackup(bytes.NewReader(file)); err != nil || r.HasFlat || r.FlatUsers != (offline.UserReport{Users: 1}) {
+		if r, err := offline.VerifyBackup(t.Context(), bytes.NewReader(file)); err != nil || r.HasFlat || r.FlatUsers != (offline.UserReport{Users: 1}) {
 			t.Errorf("%+v, %v", r, err)
 		}
 		if got, err := clustertest.Restore(t, clustertest.Options{}, file).Nodes[0].FlatAuth(t.Context()); err != nil || got.Encode() != want.Renumbered(got.Version).Encode() {

@@ -34,7 +34,7 @@ func TestBackup(t *testing.T) {
 			t.Errorf("%d, %s: %q, want %q", resp.StatusCode, name, got, want)
 		}
 	}
-	r, err := offline.VerifyBackup(strings.NewReader(body))
+	r, err := offline.VerifyBackup(t.Context(), strings.NewReader(body))
 	if err != nil || r.Nodes != 3 || r.Index != 5 {
 		t.Errorf("%+v %v", r, err)
 	}

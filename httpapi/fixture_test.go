@@ -1,7 +1,6 @@
 package httpapi_test
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -164,7 +163,14 @@ func (m *member) Get(_ context.Context, r cluster.Read) (cluster.Answer, error) 
 		page, err := m.st.Revisions(r.Key, *r.History)
 		return cluster.Answer{History: &page, Index: page.Index, RaftIndex: page.RaftIndex, Term: 2}, err
 	}
-	found, rejected := m.st.ReadAt(r.Key, r.Recursive, cmp.Or(r.At, m.st.Frontier()))
+	var found store.Reading
+	var rejected *store.Error
+	if r.At == 0 {
+		found, rejected = m.st.Read(r.Key, r.Recursive)
+	} else {
+		found, rejected = store.ReadPast([]*store.Store{m.st}, r.Key, r.Recursive, r.At, r.Partial)
+		found.Index = r.At
+	}
 	if rejected != nil {
 		return cluster.Answer{}, rejected
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/jsontest"
@@ -29,7 +30,7 @@ func wantListing(t *testing.T, m *member, k store.Key, recursive bool) string {
 	if found.Tree != nil {
 		defer found.Tree.Close()
 		var err error
-		if found.Event.Node.Nodes, err = found.Tree.ReadAll(); err != nil {
+		if found.Event.Node.Nodes, err = clustertest.ReadAll(found.Tree); err != nil {
 			t.Fatal(err)
 		}
 	}

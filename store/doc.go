@@ -8,7 +8,7 @@
 // # Reading
 //
 // Reads run concurrently with commands, and each sees the tree at one index. [Store.Read] reads the
-// current tree, [Store.ReadAt] an earlier one, and [Store.ReadHistory] the events in between. The
+// current tree, [ReadPast] an earlier one, and [Store.ReadHistory] the events in between. The
 // store knows no watchers; its caller passes the events on.
 //
 // # Durability

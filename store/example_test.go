@@ -82,12 +82,15 @@ func ExampleStore_Read() {
 	defer reading.Tree.Close()
 	s.Apply(3, &store.Command{Op: store.OpDelete, Key: dir, Recursive: true})
 
-	nodes, err := reading.Tree.ReadAll()
-	if err != nil {
-		panic(err)
-	}
-	for _, n := range nodes {
-		fmt.Println(n.Key, n.Value)
+	for {
+		entry, err := reading.Tree.Next()
+		if err != nil {
+			panic(err)
+		}
+		if entry == nil {
+			break
+		}
+		fmt.Println(entry.Node.Key, entry.Node.Value)
 	}
 	// Output:
 	// /db/host db1

@@ -96,3 +96,33 @@ func (s *Store) Events(from, to uint64, max int) ([]*Event, error) {
 	}
 	return s.readEvents(&v, from, to, max)
 }
+
+// Unknown returns the keys of Gaps.
+func (t *Tree) Unknown() (keys []Key) {
+	for _, gap := range t.Gaps() {
+		keys = append(keys, Key{path: gap.Path})
+	}
+	return keys
+}
+
+// ReadAll reads the rest of the listing into memory, and is meant for small trees. It returns the
+// directory's children, with their descendants in Node.Nodes.
+func (t *Tree) ReadAll() ([]*Node, error) {
+	var root Node
+	dirs := []*Node{&root} // by level
+	for {
+		e, err := t.Next()
+		if err != nil || e == nil {
+			return root.Nodes, err
+		}
+		n := e.Node
+		if e.Large > 0 {
+			if n.Value, err = t.Value(); err != nil {
+				return nil, err
+			}
+		}
+		parent := dirs[e.Level-1]
+		parent.Nodes = append(parent.Nodes, &n)
+		dirs = append(dirs[:e.Level], &n)
+	}
+}

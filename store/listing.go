@@ -224,28 +224,6 @@ func (t *Tree) Value() (string, error) {
 	return r.value, nil
 }
 
-// ReadAll reads the rest of the listing into memory, and is meant for small trees. It returns the
-// directory's children, with their descendants in Node.Nodes.
-func (t *Tree) ReadAll() ([]*Node, error) {
-	var root Node
-	dirs := []*Node{&root} // by level
-	for {
-		e, err := t.Next()
-		if err != nil || e == nil {
-			return root.Nodes, err
-		}
-		n := e.Node
-		if e.Large > 0 {
-			if n.Value, err = t.Value(); err != nil {
-				return nil, err
-			}
-		}
-		parent := dirs[e.Level-1]
-		parent.Nodes = append(parent.Nodes, &n)
-		dirs = append(dirs[:e.Level], &n)
-	}
-}
-
 // lowest returns the cursor that has the directory's next child, or nil after the last child.
 func (t *Tree) lowest(dir *level) (*childCursor, error) {
 	var first *childCursor

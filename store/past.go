@@ -14,7 +14,7 @@ import (
 	"github.com/witan-kv/witan/store/internal/treekey"
 )
 
-// unknownBytes bounds the names of Tree.Unknown, so that they fit into a header even when they are escaped.
+// unknownBytes bounds the names of Tree.Gaps, so that they fit into a header even when they are escaped.
 const unknownBytes = 1024
 
 // past turns a view of the present into a view of a subtree at one index before the history. That subtree has the
@@ -25,7 +25,8 @@ type past struct {
 	certain  bool // if the top of the subtree has no version, it did not exist
 }
 
-// ReadPast is ReadAt, or for the root ReadRoot, and uses the lasting versions where the history is too short.
+// ReadPast is like Read for the tree as it was right after index, which must not be above the frontier. TTLs are
+// relative to the current clock. It uses the lasting versions where the history is too short.
 // stores has the store of k, or for the root all stores.
 //
 // The error has code 401 if the past of k is unknown. Without partial it also has that code if a listing
@@ -71,16 +72,8 @@ func ReadPast(stores []*Store, k Key, recursive bool, index uint64, partial bool
 	return r, nil
 }
 
-// Unknown returns, in order, the keys at or below which a tree of ReadPast may lack nodes. The nodes that it has
-// are right. The tree must be open.
-func (t *Tree) Unknown() (keys []Key) {
-	for _, gap := range t.Gaps() {
-		keys = append(keys, Key{path: gap.Path})
-	}
-	return keys
-}
-
-// Gaps is Unknown with the worst cause for each key. The root has the path "".
+// Gaps returns, in order, the keys at or below which a tree of ReadPast may lack nodes, each with its worst cause.
+// The root has the path "". The nodes that the tree has are right. It must be open.
 func (t *Tree) Gaps() (gaps []changelist.Gap) {
 	for i := range t.sources {
 		if p := t.sources[i].view.past; p != nil {

@@ -29,23 +29,9 @@ func (s *Store) Read(k Key, recursive bool) (Reading, *Error) {
 	if err != nil {
 		return Reading{}, s.unreadable(err)
 	}
-	return s.read(&v, k, recursive, v.head.Frontier)
-}
-
-// ReadAt is like Read for the tree as it was right after index, which must not be above the
-// frontier. TTLs are relative to the current clock. The error has code 401 if index is too old.
-func (s *Store) ReadAt(k Key, recursive bool, index uint64) (Reading, *Error) {
-	v, err := s.viewFrom(index)
-	if err != nil {
-		return Reading{}, s.unreadable(err)
-	}
-	return s.read(&v, k, recursive, index)
-}
-
-// read releases v, or hands it to the Tree that it returns.
-func (s *Store) read(v *view, k Key, recursive bool, at uint64) (Reading, *Error) {
+	at := v.head.Frontier
 	r := Reading{Position: Position{Index: at, RaftIndex: v.head.RaftIndex}}
-	n, rejected := s.find(v, k, at)
+	n, rejected := s.find(&v, k, at)
 	s.counts.read(rejected)
 	if rejected != nil {
 		v.Release()
@@ -53,15 +39,15 @@ func (s *Store) read(v *view, k Key, recursive bool, at uint64) (Reading, *Error
 	}
 	r.Event = &Event{Action: ActionGet, Node: n, Index: at}
 	if n.Dir {
-		r.Tree = newTree([]source{{s, *v}}, k, recursive, at)
+		r.Tree = newTree([]source{{s, v}}, k, recursive, at)
 	} else {
 		v.Release()
 	}
 	return r, nil
 }
 
-// ReadRoot is like ReadAt for the root, merged over the stores of all groups. Every store must have
-// reached index.
+// ReadRoot is like Read for the root as it was right after index, merged over the stores of all groups. Every
+// store must have reached index. The error has code 401 if index is too old.
 func ReadRoot(stores []*Store, recursive bool, index uint64) (Reading, *Error) {
 	var sources []source
 	for _, s := range stores {

@@ -94,16 +94,6 @@ func (m *Merge) Lagging(target uint64) []int {
 	return groups
 }
 
-// Pending returns the highest index that may have an unreleased event, or 0 if there is none.
-func (m *Merge) Pending() (highest uint64) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.highest <= m.closed {
-		return 0
-	}
-	return m.highest
-}
-
 // queueLocked queues e until its release. It drops all queues if they exceed the limit.
 func (m *Merge) queueLocked(group int, e *store.Event) {
 	m.highest = max(m.highest, e.Index)

@@ -163,3 +163,13 @@ func TestMergeOfFourPublishers(t *testing.T) {
 		}
 	}
 }
+
+// Pending returns the highest index that may have an unreleased event, or 0 if there is none.
+func (m *Merge) Pending() (highest uint64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.highest <= m.closed {
+		return 0
+	}
+	return m.highest
+}

@@ -20,6 +20,7 @@ import (
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/store"
 )
 
 // simulatedMemory gives a member in simulated time the smallest buffers. Clearing those of the full size
@@ -344,4 +345,26 @@ func digests(n *cluster.Node) map[string]digest {
 		all[g.Kind] = digest{g.RaftIndex, g.Hash}
 	}
 	return all
+}
+
+// ReadAll reads the rest of a listing into memory, and is meant for small trees. It returns the
+// directory's children, with their descendants in Node.Nodes.
+func ReadAll(t *store.Tree) ([]*store.Node, error) {
+	var root store.Node
+	dirs := []*store.Node{&root} // by level
+	for {
+		e, err := t.Next()
+		if err != nil || e == nil {
+			return root.Nodes, err
+		}
+		n := e.Node
+		if e.Large > 0 {
+			if n.Value, err = t.Value(); err != nil {
+				return nil, err
+			}
+		}
+		parent := dirs[e.Level-1]
+		parent.Nodes = append(parent.Nodes, &n)
+		dirs = append(dirs[:e.Level], &n)
+	}
 }

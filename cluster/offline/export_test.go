@@ -85,7 +85,7 @@ func TestExport(t *testing.T) {
 		c.Stop(0)
 		for name, dir := range map[string]string{"a stopped member": c.Config(0).DataDir, "a member that was only restored": restored} {
 			file, _ := exportDir(t, dir)
-			r, err := offline.VerifyBackup(bytes.NewReader(file))
+			r, err := offline.VerifyBackup(t.Context(), bytes.NewReader(file))
 			if err != nil || r.Nodes != 6 || r.FlatKeys != 6 || r.Leases != 1 || !r.Etcd.FromWitan || r.Etcd.RanInEtcd {
 				t.Errorf("%s: %+v, %v", name, r, err)
 			}
@@ -104,7 +104,7 @@ func TestExportAfterCrashHasUsers(t *testing.T) {
 			must(t, err)
 			time.Sleep(10 * time.Millisecond) // no file is being written
 			file, _ := exportDir(t, c.CopyData(members-1))
-			if r, err := offline.VerifyBackup(bytes.NewReader(file)); err != nil || !strings.Contains(r.Auth, "last") {
+			if r, err := offline.VerifyBackup(t.Context(), bytes.NewReader(file)); err != nil || !strings.Contains(r.Auth, "last") {
 				t.Errorf("%d members: the users are %s, %v", members, r.Auth, err)
 			}
 		})

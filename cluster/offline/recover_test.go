@@ -302,7 +302,7 @@ func TestSurveyComparesTails(t *testing.T) {
 			t.Errorf("the writes of the deposed leader count as missing: %+v, %v", without, err)
 		}
 		file, _ := exportDir(t, with)
-		if r, err := offline.VerifyBackup(bytes.NewReader(file)); err != nil || r.Index != found[2].Indexes[0] {
+		if r, err := offline.VerifyBackup(t.Context(), bytes.NewReader(file)); err != nil || r.Index != found[2].Indexes[0] {
 			t.Errorf("the dry run reports index %d, and an export has %d: %v", found[2].Indexes, r.Index, err)
 		}
 	})

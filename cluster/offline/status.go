@@ -33,7 +33,7 @@ func ReadSnapshotStatus(ctx context.Context, r io.Reader) (SnapshotStatus, error
 	}
 	var sum fileSum
 	in := io.TeeReader(buffered, &sum)
-	found, err := VerifyBackupContext(ctx, in)
+	found, err := VerifyBackup(ctx, in)
 	if err != nil {
 		return SnapshotStatus{}, err
 	}

@@ -132,12 +132,12 @@ func TestVerifyBackup(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{})
 		mustPut(t, c.Nodes[0], "/a/b", "v")
 		file, index := clustertest.Backup(t, c.Nodes[0])
-		r, err := offline.VerifyBackup(bytes.NewReader(file))
+		r, err := offline.VerifyBackup(t.Context(), bytes.NewReader(file))
 		if err != nil || r.Nodes != 2 || r.Index != index || r.ClusterID != c.Nodes[0].ClusterID() || len(r.SHA256) != 64 {
 			t.Errorf("%+v %v", r, err)
 		}
 		file[len(file)/2] ^= 1
-		if _, err := offline.VerifyBackup(bytes.NewReader(file)); err == nil {
+		if _, err := offline.VerifyBackup(t.Context(), bytes.NewReader(file)); err == nil {
 			t.Error("a damaged backup passes")
 		}
 	})

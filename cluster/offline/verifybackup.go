@@ -24,12 +24,7 @@ type BackupReport struct {
 
 // VerifyBackup reads a backup, or a snapshot of etcd 3, to its end, and checks its structure and its
 // checksums. A snapshot of etcd may need room in os.TempDir.
-func VerifyBackup(r io.Reader) (BackupReport, error) {
-	return VerifyBackupContext(context.Background(), r)
-}
-
-// VerifyBackupContext is VerifyBackup with a context, which stops the work on a snapshot of etcd.
-func VerifyBackupContext(ctx context.Context, r io.Reader) (BackupReport, error) {
+func VerifyBackup(ctx context.Context, r io.Reader) (BackupReport, error) {
 	in, err := openSource(ctx, r, os.TempDir(), false)
 	if err != nil {
 		return BackupReport{}, err

@@ -85,14 +85,6 @@ func (r *Reader) Open(ctx context.Context) error {
 	return nil
 }
 
-// Spans returns the listed moments that can be restored, unless a file that was not read yet is damaged.
-func (r *Reader) Spans() (spans []Span) {
-	for _, f := range r.foundings {
-		spans = append(spans, f.spans()...)
-	}
-	return spans
-}
-
 // End returns the time of the newest file.
 func (r *Reader) End() time.Time { return slices.Concat(r.foundings...).extent().To }
 

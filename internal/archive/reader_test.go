@@ -337,3 +337,11 @@ func TestAgeOfArchive(t *testing.T) {
 		}
 	}
 }
+
+// Spans returns the listed moments that can be restored, unless a file that was not read yet is damaged.
+func (r *Reader) Spans() (spans []Span) {
+	for _, f := range r.foundings {
+		spans = append(spans, f.spans()...)
+	}
+	return spans
+}

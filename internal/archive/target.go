@@ -25,22 +25,6 @@ type Target interface {
 	Path(name string) string
 }
 
-// Walk returns all bases and pieces below a folder, such as Root. It ignores other files.
-func Walk(ctx context.Context, t Target, folder string) ([]Name, error) {
-	files, folders, err := listFolder(ctx, t, folder)
-	if err != nil {
-		return nil, err
-	}
-	for _, sub := range folders {
-		more, err := Walk(ctx, t, sub)
-		if err != nil {
-			return nil, err
-		}
-		files = append(files, more...)
-	}
-	return files, nil
-}
-
 // listFolder returns the bases or pieces, and the folders, right below a folder. Both are sorted.
 func listFolder(ctx context.Context, t Target, folder string) (files []Name, folders []string, err error) {
 	paths, err := t.List(ctx, folder)

@@ -142,7 +142,7 @@ func (r *writerRig) must(err error) {
 }
 
 func (r *writerRig) files(bases bool) []Name {
-	all, err := Walk(r.t.Context(), &r.target, Root)
+	all, err := archivetest.Walk(r.t.Context(), &r.target, Root, ParseName)
 	r.must(err)
 	return slices.DeleteFunc(all, func(n Name) bool { return n.Base != bases })
 }

@@ -23,7 +23,7 @@ func TestBackupAndNewLineage(t *testing.T) {
 	for range 8 {
 		r.advance(envelope.Tick)
 	}
-	want := must(r.Range(everything, nil))
+	want := must(r.Range(t.Context(), everything, nil))
 	x := must(r.Export())
 	r.do(&pb.LeaseRevokeRequest{ID: -1})
 	r.do(&pb.CompactionRequest{Revision: r.Revision()})
@@ -41,17 +41,17 @@ func TestBackupAndNewLineage(t *testing.T) {
 	for _, revision := range []int64{5000, 5001 + lineageGap} {
 		loaded.restart()
 		want.Header.Revision = revision
-		same(t, "all keys", must(loaded.Range(everything, nil)), nil, want, nil)
-		_, err := loaded.Range(&pb.RangeRequest{Key: filled, Revision: revision - 1}, nil)
+		same(t, "all keys", must(loaded.Range(t.Context(), everything, nil)), nil, want, nil)
+		_, err := loaded.Range(t.Context(), &pb.RangeRequest{Key: filled, Revision: revision - 1}, nil)
 		same(t, "the past", nil, err, nil, rpctypes.ErrGRPCCompacted)
-		if ttl := must(loaded.TimeToLive(&pb.LeaseTimeToLiveRequest{ID: -1, Keys: true})); ttl.TTL != 57 || len(ttl.Keys) != walkPage+1 {
+		if ttl := must(loaded.TimeToLive(&pb.LeaseTimeToLiveRequest{ID: -1, Keys: true}, 0)); ttl.TTL != 57 || len(ttl.Keys) != walkPage+1 {
 			t.Errorf("the lease has %d s left, and %d keys", ttl.TTL, len(ttl.Keys))
 		}
 		loaded.put("z", "new", 0)
 		if events := must(loaded.history(EventQuery{Key: []byte{0}, RangeEnd: []byte{0}, From: revision, PrevKV: true})); len(events) != 1 {
 			t.Errorf("the history has %v", events)
 		}
-		want = must(loaded.Range(everything, nil))
+		want = must(loaded.Range(t.Context(), everything, nil))
 		loaded.ok(errors.Join(loaded.StartLineage("recovered"), loaded.StartLineage("recovered")))
 		loaded.log = nil
 	}

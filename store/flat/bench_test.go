@@ -52,7 +52,7 @@ func BenchmarkRange(b *testing.B) {
 			b.Run(c.name, func(b *testing.B) {
 				b.ReportAllocs()
 				for b.Loop() {
-					must(r.Range(c.request, nil))
+					must(r.Range(b.Context(), c.request, nil))
 				}
 			})
 		}

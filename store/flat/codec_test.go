@@ -139,6 +139,6 @@ func FuzzCommand(f *testing.F) {
 		c.Origin = 0
 		_, at := r.Position()
 		must(r.ApplyEntry(at+1, []Command{c}, nil))
-		must(r.Range(everything, nil))
+		must(r.Range(t.Context(), everything, nil))
 	})
 }

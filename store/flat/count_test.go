@@ -128,7 +128,7 @@ func TestCountsBesideWrites(t *testing.T) {
 					last = true
 				default:
 				}
-				resp := must(r.Range(&pb.RangeRequest{Key: filled, RangeEnd: filledEnd, Limit: limit, CountOnly: limit == 0}, nil))
+				resp := must(r.Range(t.Context(), &pb.RangeRequest{Key: filled, RangeEnd: filledEnd, Limit: limit, CountOnly: limit == 0}, nil))
 				if resp.Count != resp.Header.Revision-1 {
 					t.Errorf("%d keys at revision %d", resp.Count, resp.Header.Revision)
 					return

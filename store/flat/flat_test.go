@@ -91,7 +91,7 @@ func TestMemoryIsReserved(t *testing.T) {
 		{&pb.RangeRequest{SortTarget: pb.RangeRequest_VALUE, Limit: 20}, nil},
 	} {
 		c.request.Key, c.request.RangeEnd, reserved = filled, filledEnd, 0
-		if resp, err := r.Range(c.request, reserve); !errors.Is(err, c.want) || reserved < proto.Size(resp) || reserved > 120_000 {
+		if resp, err := r.Range(t.Context(), c.request, reserve); !errors.Is(err, c.want) || reserved < proto.Size(resp) || reserved > 120_000 {
 			t.Errorf("%v: %d bytes reserved for %d: %v", c.request, reserved, proto.Size(resp), err)
 		}
 	}
@@ -107,7 +107,7 @@ func TestPagesAndStreams(t *testing.T) {
 	r.fill(keys, 4000, 0)
 	revision := r.Revision()
 	for from, left := filled, int64(keys); left > 0; left -= 70 {
-		page := must(r.Range(&pb.RangeRequest{Key: from, RangeEnd: filledEnd, Limit: 70, Revision: revision}, nil))
+		page := must(r.Range(t.Context(), &pb.RangeRequest{Key: from, RangeEnd: filledEnd, Limit: 70, Revision: revision}, nil))
 		if page.Count != left || page.More != (left > 70) || !bytes.Equal(page.Kvs[0].Key, numbered(keys-int(left))) {
 			t.Fatalf("with %d keys left, a page begins at %s and counts %d", left, page.Kvs[0].Key, page.Count)
 		}
@@ -117,8 +117,8 @@ func TestPagesAndStreams(t *testing.T) {
 	const perChunk = chunkBytes/(4000+len("/k/00000000")+kvOverhead) + 1
 	for _, limit := range []int{0, 1, perChunk, perChunk + 1, 2 * perChunk, 1000} {
 		request := &pb.RangeRequest{Key: filled, RangeEnd: filledEnd, Limit: int64(limit)}
-		want, got := must(r.Range(request, nil)), new(pb.RangeResponse)
-		err := r.RangeStream(request, func(chunk *pb.RangeResponse) error {
+		want, got := must(r.Range(t.Context(), request, nil)), new(pb.RangeResponse)
+		err := r.RangeStream(t.Context(), request, func(chunk *pb.RangeResponse) error {
 			if got.Header != nil || proto.Size(chunk) > chunkBytes+5000 {
 				t.Errorf("limit %d: a chunk of %d bytes after %v", limit, proto.Size(chunk), got.Header)
 			}
@@ -128,9 +128,9 @@ func TestPagesAndStreams(t *testing.T) {
 		})
 		same(t, request, got, err, want, nil)
 	}
-	same(t, "sorted", nil, r.RangeStream(&pb.RangeRequest{Key: filled, SortOrder: pb.RangeRequest_DESCEND}, nil), nil, errStreamSorted)
-	same(t, "sorted without an order", nil, r.RangeStream(&pb.RangeRequest{Key: filled, SortTarget: pb.RangeRequest_MOD}, nil), nil, errStreamSorted)
-	same(t, "filtered", nil, r.RangeStream(&pb.RangeRequest{Key: filled, MinModRevision: 1}, nil), nil, errStreamFiltered)
+	same(t, "sorted", nil, r.RangeStream(t.Context(), &pb.RangeRequest{Key: filled, SortOrder: pb.RangeRequest_DESCEND}, nil), nil, errStreamSorted)
+	same(t, "sorted without an order", nil, r.RangeStream(t.Context(), &pb.RangeRequest{Key: filled, SortTarget: pb.RangeRequest_MOD}, nil), nil, errStreamSorted)
+	same(t, "filtered", nil, r.RangeStream(t.Context(), &pb.RangeRequest{Key: filled, MinModRevision: 1}, nil), nil, errStreamFiltered)
 }
 
 func TestLongestKeyAndValue(t *testing.T) {
@@ -148,7 +148,7 @@ func TestLongestKeyAndValue(t *testing.T) {
 		key, end []byte
 		count    int64
 	}{{[]byte(key), nil, 1}, {longer, nil, 0}, {longer, []byte{0}, 0}, {[]byte("a"), longer, 1}} {
-		resp := must(other.Range(&pb.RangeRequest{Key: c.key, RangeEnd: c.end}, nil))
+		resp := must(other.Range(t.Context(), &pb.RangeRequest{Key: c.key, RangeEnd: c.end}, nil))
 		if resp.Count != c.count || c.count == 1 && string(resp.Kvs[0].Value) != value {
 			t.Errorf("bounds of %d and %d bytes find %d keys", len(c.key), len(c.end), resp.Count)
 		}
@@ -194,7 +194,7 @@ func TestLongestLease(t *testing.T) {
 	r.do(&pb.LeaseGrantRequest{ID: 1, TTL: maxTTL})
 	r.advance(time.Hour)                                                                       // counts as a tick
 	must(r.propose(Command{Envelope: envelope.Envelope{Step: int64(100 * time.Millisecond)}})) // from an old reading
-	if clock, _ := r.Clock(); clock != int64(envelope.Tick) || must(r.TimeToLive(&pb.LeaseTimeToLiveRequest{ID: 1})).TTL != maxTTL-1 {
-		t.Errorf("at %d: %v", clock, must(r.TimeToLive(&pb.LeaseTimeToLiveRequest{ID: 1})))
+	if clock, _ := r.Clock(); clock != int64(envelope.Tick) || must(r.TimeToLive(&pb.LeaseTimeToLiveRequest{ID: 1}, 0)).TTL != maxTTL-1 {
+		t.Errorf("at %d: %v", clock, must(r.TimeToLive(&pb.LeaseTimeToLiveRequest{ID: 1}, 0)))
 	}
 }

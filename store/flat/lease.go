@@ -124,12 +124,8 @@ func (s *Store) Overdue() bool {
 }
 
 // TimeToLive describes a lease, with its keys in key order. An unknown one has a TTL of -1.
-func (s *Store) TimeToLive(r *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveResponse, error) {
-	return s.TimeToLiveAt(r, 0)
-}
-
-// TimeToLiveAt is TimeToLive for a group clock that has reached at least the given reading.
-func (s *Store) TimeToLiveAt(r *pb.LeaseTimeToLiveRequest, clock int64) (*pb.LeaseTimeToLiveResponse, error) {
+// The group clock has reached at least the reading clock, which may be 0.
+func (s *Store) TimeToLive(r *pb.LeaseTimeToLiveRequest, clock int64) (*pb.LeaseTimeToLiveResponse, error) {
 	var (
 		v view
 		l lease

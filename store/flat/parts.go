@@ -17,12 +17,7 @@ import (
 //
 // The revision is pinned throughout, because a response that has begun cannot be rejected any more. So the
 // caller must not let the functions block for long.
-func (s *Store) RangeInParts(r *pb.RangeRequest, begin func(rest *pb.RangeResponse, kvBytes int) error, send func([]*mvccpb.KeyValue) error) error {
-	return s.RangeInPartsContext(context.Background(), r, begin, send)
-}
-
-// RangeInPartsContext is RangeInParts that stops reading when ctx ends.
-func (s *Store) RangeInPartsContext(
+func (s *Store) RangeInParts(
 	ctx context.Context, r *pb.RangeRequest, begin func(rest *pb.RangeResponse, kvBytes int) error, send func([]*mvccpb.KeyValue) error,
 ) error {
 	if err := CheckRange(r); err != nil {

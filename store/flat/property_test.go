@@ -2,6 +2,7 @@ package flat
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"flag"
 	"fmt"
@@ -271,7 +272,7 @@ func (w *world) compare() {
 	present := m.states[m.revision()]
 	for _, r := range []*replica{w.r, w.calm} {
 		request := w.rangeRequest()
-		got, err := r.Range(request, nil)
+		got, err := r.Range(context.Background(), request, nil)
 		want, wantErr := m.read(request, present)
 		same(t, request, got, err, want, wantErr)
 
@@ -289,7 +290,7 @@ func (w *world) compare() {
 				ttl.Keys = append(ttl.Keys, kv.Key)
 			}
 		}
-		same(t, id, must(r.TimeToLive(&pb.LeaseTimeToLiveRequest{ID: id, Keys: true})), nil, ttl, nil)
+		same(t, id, must(r.TimeToLive(&pb.LeaseTimeToLiveRequest{ID: id, Keys: true}, 0)), nil, ttl, nil)
 		if !slices.EqualFunc(r.Leases().Leases, m.queue(), func(l *pb.LeaseStatus, id int64) bool { return l.ID == id }) {
 			t.Fatalf("leases %v, want %v", r.Leases(), m.queue())
 		}

@@ -15,12 +15,7 @@ import (
 
 // Range reads keys (docs/internals/v3-contract.md §2). reserve, if not nil, is called before the response
 // grows by so many bytes, and its error ends the read.
-func (s *Store) Range(r *pb.RangeRequest, reserve func(bytes int) error) (*pb.RangeResponse, error) {
-	return s.RangeContext(context.Background(), r, reserve)
-}
-
-// RangeContext is Range that stops reading when ctx ends.
-func (s *Store) RangeContext(ctx context.Context, r *pb.RangeRequest, reserve func(bytes int) error) (*pb.RangeResponse, error) {
+func (s *Store) Range(ctx context.Context, r *pb.RangeRequest, reserve func(bytes int) error) (*pb.RangeResponse, error) {
 	if err := CheckRange(r); err != nil {
 		return nil, err
 	}

@@ -63,7 +63,7 @@ func TestLargeDeletionIsAtomic(t *testing.T) {
 						last = true
 					default:
 					}
-					resp := must(r.Range(&pb.RangeRequest{Key: filled, RangeEnd: filledEnd, Revision: revision, CountOnly: true}, nil))
+					resp := must(r.Range(t.Context(), &pb.RangeRequest{Key: filled, RangeEnd: filledEnd, Revision: revision, CountOnly: true}, nil))
 					if gone := revision == 0 && resp.Header.Revision > before; gone && resp.Count != 0 || !gone && resp.Count != keys {
 						t.Errorf("%d keys at revision %d of %d", resp.Count, revision, resp.Header.Revision)
 					}
@@ -104,7 +104,7 @@ func TestScanOverPurges(t *testing.T) {
 	}
 	for range 2 {
 		for revision, want := range counts {
-			if got := must(r.Range(&pb.RangeRequest{Key: filled, RangeEnd: filledEnd, Revision: revision, CountOnly: true}, nil)); got.Count != want {
+			if got := must(r.Range(t.Context(), &pb.RangeRequest{Key: filled, RangeEnd: filledEnd, Revision: revision, CountOnly: true}, nil)); got.Count != want {
 				t.Fatalf("%d keys at revision %d, want %d", got.Count, revision, want)
 			}
 		}

@@ -22,12 +22,7 @@ var (
 
 // RangeStream sends a range in chunks of bounded size, all at one revision. Only the last has the header,
 // the count and More. Nothing is pinned while send runs, so a compaction may end a slow stream.
-func (s *Store) RangeStream(r *pb.RangeRequest, send func(*pb.RangeResponse) error) error {
-	return s.RangeStreamContext(context.Background(), r, send)
-}
-
-// RangeStreamContext is RangeStream that stops reading when ctx ends.
-func (s *Store) RangeStreamContext(ctx context.Context, r *pb.RangeRequest, send func(*pb.RangeResponse) error) error {
+func (s *Store) RangeStream(ctx context.Context, r *pb.RangeRequest, send func(*pb.RangeResponse) error) error {
 	switch err := CheckRange(r); {
 	case err != nil:
 		return err

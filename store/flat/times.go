@@ -1,10 +1,6 @@
 package flat
 
-import (
-	"time"
-
-	"github.com/witan-kv/witan/internal/timeindex"
-)
+import "github.com/witan-kv/witan/internal/timeindex"
 
 // Times pins the history for a search by time. The caller releases it.
 func (s *Store) Times() (timeindex.History, error) {
@@ -24,17 +20,4 @@ func (s *Store) Times() (timeindex.History, error) {
 			return stamps, s.base.FailIfDamaged(err)
 		},
 	}, nil
-}
-
-// RevisionAt returns the revision that was current at time t, by the wall clocks of the members that
-// proposed the commands. If the history does not reach back to t, the result is below its oldest revision,
-// and at most the compacted one or 1.
-func (s *Store) RevisionAt(t time.Time) (int64, error) {
-	h, err := s.Times()
-	if err != nil {
-		return 0, err
-	}
-	defer h.Release()
-	revision, err := h.Search(timeindex.Query{At: t, Now: t.AddDate(100, 0, 0)}) // a store has no clock
-	return int64(revision), err
 }

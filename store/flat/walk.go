@@ -41,7 +41,7 @@ func (c *Cursor) Value() ([]byte, error) {
 
 // TTL returns the seconds that the key's lease has left now, or -1 if there is no such lease any more.
 func (c *Cursor) TTL() (int64, error) {
-	lease, err := c.view.store.TimeToLive(&pb.LeaseTimeToLiveRequest{ID: c.entry.lease})
+	lease, err := c.view.store.TimeToLive(&pb.LeaseTimeToLiveRequest{ID: c.entry.lease}, 0)
 	return lease.GetTTL(), err
 }
 

@@ -90,7 +90,7 @@ func TestFailedRestoreLeavesNothing(t *testing.T) {
 		if left, err := os.ReadDir(parent); len(left) > 0 || err != nil {
 			t.Errorf("%s: %v is left, %v", want, left, err)
 		}
-		if _, err := offline.VerifyBackup(bytes.NewReader(file)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := offline.VerifyBackup(t.Context(), bytes.NewReader(file)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("verify: %v does not say %q", err, want)
 		}
 	}

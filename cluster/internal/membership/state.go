@@ -146,10 +146,7 @@ func (s *State) notifyLocked() {
 	s.changed = make(chan struct{})
 }
 
-// NewStateMachine is the sm.CreateStateMachineFunc that starts the meta group.
-func (s *State) NewStateMachine(_, _ uint64) sm.IStateMachine { return s }
-
-// HaltingStateMachine is NewStateMachine for a running member. It passes an entry or a snapshot that
+// HaltingStateMachine returns the function that starts the meta group. It passes an entry or a snapshot that
 // it cannot read to halt, because Dragonboat panics on an error.
 func (s *State) HaltingStateMachine(halt func(error)) sm.CreateStateMachineFunc {
 	return func(_, _ uint64) sm.IStateMachine { return halting{s, halt} }

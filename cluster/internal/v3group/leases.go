@@ -68,7 +68,7 @@ func (s *Group) LeaseTimeToLive(ctx context.Context, r *pb.LeaseTimeToLiveReques
 	if err := s.linearize(ctx); err != nil {
 		return nil, err
 	}
-	resp, err := s.Store.TimeToLiveAt(r, s.Group.Clock.Estimate())
+	resp, err := s.Store.TimeToLive(r, s.Group.Clock.Estimate())
 	if err != nil {
 		return nil, memberError(err)
 	}

@@ -26,7 +26,7 @@ func (s *Group) Range(ctx context.Context, r *pb.RangeRequest, reserve v3kv.Rese
 	if err := s.beforeRange(ctx, r); err != nil {
 		return nil, err
 	}
-	resp, err := s.Store.RangeContext(ctx, r, reserve)
+	resp, err := s.Store.Range(ctx, r, reserve)
 	if err != nil {
 		return nil, memberError(err)
 	}
@@ -39,7 +39,7 @@ func (s *Group) RangeStream(ctx context.Context, r *pb.RangeRequest, send func(*
 	if err := s.beforeRange(ctx, r); err != nil {
 		return err
 	}
-	return memberError(s.Store.RangeStreamContext(ctx, r, func(chunk *pb.RangeResponse) error {
+	return memberError(s.Store.RangeStream(ctx, r, func(chunk *pb.RangeResponse) error {
 		if chunk.Header != nil {
 			s.fillHeader(chunk.Header)
 		}
@@ -54,7 +54,7 @@ func (s *Group) RangeInParts(ctx context.Context, r *pb.RangeRequest, w v3kv.Ran
 	}
 	reading, stop := s.cfg.WatchReader(ctx)
 	defer stop()
-	err := s.Store.RangeInPartsContext(ctx, r, func(rest *pb.RangeResponse, kvBytes int) error {
+	err := s.Store.RangeInParts(ctx, r, func(rest *pb.RangeResponse, kvBytes int) error {
 		s.fillHeader(rest.Header)
 		return w.Begin(rest, kvBytes)
 	}, func(kvs []*mvccpb.KeyValue) error {

@@ -64,7 +64,7 @@ func checkSnapshot(t *testing.T, file []byte) {
 	if sum := sha256.Sum256(file[:len(file)-sha256.Size]); !bytes.HasSuffix(file, sum[:]) {
 		t.Error("it does not end with its SHA-256")
 	}
-	if r, err := offline.VerifyBackup(bytes.NewReader(file)); err != nil || r.FlatKeys != snapshotKeys {
+	if r, err := offline.VerifyBackup(t.Context(), bytes.NewReader(file)); err != nil || r.FlatKeys != snapshotKeys {
 		t.Errorf("%+v, %v", r, err)
 	}
 }
@@ -111,7 +111,7 @@ func testConvertedSnapshot(t *testing.T, node *cluster.Node) {
 	}
 	file := answered(save(nil))(t)
 	checkSnapshot(t, file)
-	if r, _ := offline.VerifyBackup(bytes.NewReader(file)); r.Etcd == nil {
+	if r, _ := offline.VerifyBackup(t.Context(), bytes.NewReader(file)); r.Etcd == nil {
 		t.Error("it is not in etcd's format")
 	}
 }

@@ -42,7 +42,7 @@ func TestTargetsHaveFolders(t *testing.T) {
 			must(target.Save(ctx, n.String(), func(w io.Writer) error { return archive.WritePiece(w, n, nil) }))
 			must(os.WriteFile(dir.Path(names[0].String()+".tmp"), nil, 0o600))
 		}
-		if got, err := archive.Walk(ctx, target, archive.Root); err != nil || !slices.Equal(got, names) {
+		if got, err := archivetest.Walk(ctx, target, archive.Root, archive.ParseName); err != nil || !slices.Equal(got, names) {
 			t.Errorf("%T has %v, %v", target, got, err)
 		}
 		for _, n := range names {

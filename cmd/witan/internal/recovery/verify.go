@@ -138,7 +138,7 @@ func (c *verifyCommand) verifyArchive(ctx context.Context, stdout, stderr io.Wri
 }
 
 func (c *verifyCommand) verifyBackup(ctx context.Context, r io.Reader, stdout io.Writer) error {
-	found, err := offline.VerifyBackupContext(ctx, r)
+	found, err := offline.VerifyBackup(ctx, r)
 	if found.Etcd != nil {
 		printEtcdSnapshot(stdout, c.path, found.Etcd)
 	}
