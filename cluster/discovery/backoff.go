@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 const (
@@ -27,8 +29,8 @@ func (b *backoff) wait(ctx context.Context, failure error) error {
 		b.next = b.first
 	}
 	b.log.Warn().Err(failure).Stringer("pause", b.next).Msg("discovery failed and will try again")
-	if err := sleep(ctx, b.next); err != nil {
-		return err
+	if !ctxtime.Sleep(ctx, b.next) {
+		return context.Cause(ctx)
 	}
 	b.next = min(2*b.next, longestPause)
 	return nil
@@ -36,15 +38,3 @@ func (b *backoff) wait(ctx context.Context, failure error) error {
 
 // reset goes back to the shortest pause, after a successful attempt.
 func (b *backoff) reset() { b.next = 0 }
-
-// sleep waits for d. It returns an error if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-}

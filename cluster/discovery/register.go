@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 // ErrFull means that all members of the cluster have registered, and the caller is not one of them.
@@ -162,8 +163,8 @@ func (c *client) awaitMembers(ctx context.Context, id string) ([]cluster.Peer, e
 		}
 		c.log.Info().Msgf("discovery: found %d peer(s), waiting for %d more", len(r.nodes), r.size-len(r.nodes))
 		if len(r.nodes) == seen {
-			if err := sleep(ctx, idlePause); err != nil {
-				return nil, err
+			if !ctxtime.Sleep(ctx, idlePause) {
+				return nil, context.Cause(ctx)
 			}
 		}
 		seen = len(r.nodes)

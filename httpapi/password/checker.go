@@ -11,9 +11,10 @@ import (
 	"runtime"
 	"strings"
 	"sync"
-	"time"
 
 	"golang.org/x/crypto/bcrypt"
+
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 // Errors of a Checker.
@@ -166,9 +167,11 @@ func (c *Checker) checkThrottled(ctx context.Context, a *Attempt, d digest, clie
 	}
 	c.mu.Unlock()
 
-	err := sleep(ctx, delay)
-	if err == nil {
+	var err error
+	if delay == 0 || ctxtime.Sleep(ctx, delay) {
 		err = c.verify(ctx, a, d, network)
+	} else {
+		err = context.Cause(ctx)
 	}
 
 	c.mu.Lock()
@@ -251,16 +254,4 @@ func remember[K comparable, V any](cache map[K]V, key K, value V) {
 		}
 	}
 	cache[key] = value
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	if d == 0 {
-		return nil
-	}
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 // Lease is an Entry that this process renews: a client until it releases it, and a member while the
@@ -82,7 +84,7 @@ func (l *Lease) keepAlive(ttl time.Duration, renew func(context.Context) (Node, 
 		interval = ttl / 2
 	}
 	for {
-		Sleep(l.ctx, max(minBackoff, interval-l.age()))
+		ctxtime.Sleep(l.ctx, max(minBackoff, interval-l.age()))
 		if err := l.Err(); err != nil {
 			return err
 		}
@@ -96,7 +98,7 @@ func (l *Lease) keepAlive(ttl time.Duration, renew func(context.Context) (Node, 
 		case errors.Is(err, ErrLost):
 			return err
 		case l.cause(err).Temporary, errors.Is(err, context.DeadlineExceeded):
-			Sleep(l.ctx, min(attempt/8, MaxBackoff, l.remaining()))
+			ctxtime.Sleep(l.ctx, min(attempt/8, MaxBackoff, l.remaining()))
 		default:
 			return fmt.Errorf("%w: %w", ErrLost, err)
 		}

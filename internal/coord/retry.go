@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"time"
+
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 // The bounds of the pause before a client repeats a call.
@@ -21,7 +23,7 @@ func Retry[T any](ctx context.Context, s Store, f func() (T, error)) (T, error) 
 		if s.inMember() || !s.cause(err).Temporary {
 			return result, err
 		}
-		if !Sleep(ctx, backoff) {
+		if !ctxtime.Sleep(ctx, backoff) {
 			return result, fmt.Errorf("%w; last failure: %w", ctx.Err(), err)
 		}
 	}
@@ -42,16 +44,6 @@ type contention struct{ longest time.Duration }
 func (c *contention) yield(ctx context.Context, s Store) {
 	if !s.inMember() {
 		c.longest = min(max(2*c.longest, minYield), MaxYield)
-		Sleep(ctx, rand.N(c.longest)) //nolint:gosec // jitter
-	}
-}
-
-// Sleep waits for d and reports whether ctx lasted that long.
-func Sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return ctx.Err() == nil
-	case <-ctx.Done():
-		return false
+		ctxtime.Sleep(ctx, rand.N(c.longest)) //nolint:gosec // jitter
 	}
 }

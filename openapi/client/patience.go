@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/internal/timefmt"
 )
 
@@ -38,7 +39,7 @@ func (c *Client) limitWait(req *http.Request, endpoint *url.URL, last bool, abor
 			path = pingPath
 		}
 		end := start.Add(limit + c.workTime(req))
-		for time.Now().Before(end) && c.responds(ctx, endpoint, path) && sleep(ctx, min(pingInterval, time.Until(end))) {
+		for time.Now().Before(end) && c.responds(ctx, endpoint, path) && ctxtime.Sleep(ctx, min(pingInterval, time.Until(end))) {
 			limit = time.Since(start).Round(100 * time.Millisecond)
 		}
 		if ctx.Err() == nil {

@@ -10,6 +10,8 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 // settingsWait is the length of one long poll. With Timeout, it bounds the wait for a frozen member.
@@ -51,7 +53,7 @@ func (c *Client) FollowSettings(ctx context.Context, dir string, opts *SettingsO
 			case ctx.Err() != nil:
 				return
 			case err != nil:
-				if !yield(nil, err) || !sleep(ctx, maxBackoff/2+rand.N(maxBackoff/2)) { //nolint:gosec // jitter
+				if !yield(nil, err) || !ctxtime.Sleep(ctx, maxBackoff/2+rand.N(maxBackoff/2)) { //nolint:gosec // jitter
 					return
 				}
 			case s.View != view:

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
@@ -126,7 +127,7 @@ func (c *Client) awaitStall(ctx context.Context, endpoint *url.URL) error {
 			c.promote(other)
 			return fmt.Errorf("%s has stopped responding", endpoint)
 		}
-		if !sleep(ctx, pingInterval) {
+		if !ctxtime.Sleep(ctx, pingInterval) {
 			return ctx.Err()
 		}
 	}
@@ -159,7 +160,7 @@ func (c *Client) enterRace(ctx context.Context, endpoint *url.URL, first chan<- 
 			first <- endpoint
 			return
 		}
-		if !sleep(ctx, pause) {
+		if !ctxtime.Sleep(ctx, pause) {
 			return
 		}
 	}

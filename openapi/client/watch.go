@@ -11,6 +11,8 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 const (
@@ -126,7 +128,7 @@ func (w *watcher) run(ctx context.Context) error {
 			return err
 		}
 		w.backoff = min(max(2*w.backoff, minBackoff), maxBackoff)
-		sleep(ctx, w.backoff/2+rand.N(w.backoff/2)) //nolint:gosec // jitter
+		ctxtime.Sleep(ctx, w.backoff/2+rand.N(w.backoff/2)) //nolint:gosec // jitter
 	}
 }
 
@@ -217,7 +219,7 @@ func (w *watcher) checkReached(ctx context.Context, index uint64, abort context.
 		if e, ok := errors.AsType[*Error](err); ok && e.Code == ErrInvalidIndex {
 			abort(w.client.clusterReplaced(e.Index, fmt.Sprintf("its index has gone back from %d to %d", index, e.Index)))
 		}
-		if !IsTemporary(err) || !sleep(ctx, maxBackoff) {
+		if !IsTemporary(err) || !ctxtime.Sleep(ctx, maxBackoff) {
 			return
 		}
 	}
@@ -236,7 +238,7 @@ func (c *Client) clusterReplaced(index uint64, evidence string) error {
 
 // awaitUnhealthy returns when the endpoint fails a health check, or ctx ends.
 func (w *watcher) awaitUnhealthy(ctx context.Context, endpoint *url.URL) error {
-	for sleep(ctx, cmp.Or(w.ProbeInterval, defaultProbeInterval)) {
+	for ctxtime.Sleep(ctx, cmp.Or(w.ProbeInterval, defaultProbeInterval)) {
 		if !w.client.responds(ctx, endpoint, healthPath) && ctx.Err() == nil {
 			w.client.demote(endpoint)
 			err := fmt.Errorf("%s is not healthy", endpoint)
@@ -245,14 +247,4 @@ func (w *watcher) awaitUnhealthy(ctx context.Context, endpoint *url.URL) error {
 		}
 	}
 	return ctx.Err()
-}
-
-// sleep waits for d and reports whether ctx lasted that long.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/internal/hedge"
 	"github.com/witan-kv/witan/openapi/client/api"
 )
@@ -152,7 +153,7 @@ func (c *watchConn) Read(p []byte) (int, error) {
 // replace returns a request to use instead of c, or an error that ends c. It returns neither if c is to stay.
 func (c *watchConn) replace(silence context.Context) (*watchConn, error) {
 	if c.beating {
-		if !sleep(silence, pingPatience) {
+		if !ctxtime.Sleep(silence, pingPatience) {
 			return nil, nil // this process was paused, and the heartbeats were waiting
 		}
 		c.watcher.client.demote(c.endpoint)
@@ -176,9 +177,9 @@ func (c *watchConn) replace(silence context.Context) (*watchConn, error) {
 		case errors.Is(err, ErrHistoryCleared):
 			return nil, nil // the poll is the only way to miss nothing
 		case !IsTemporary(err):
-			sleep(silence, silenceLimit)
+			ctxtime.Sleep(silence, silenceLimit)
 		}
-		sleep(silence, pause)
+		ctxtime.Sleep(silence, pause)
 	}
 	return nil, nil
 }

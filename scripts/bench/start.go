@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 
@@ -91,10 +92,6 @@ func thenRestart(prepare preparation) preparation {
 
 // pause waits for d, or less if ctx ends.
 func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-time.After(d):
-		return nil
-	}
+	ctxtime.Sleep(ctx, d)
+	return context.Cause(ctx)
 }

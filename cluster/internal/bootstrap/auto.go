@@ -13,6 +13,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/healthlog"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 const (
@@ -54,8 +55,8 @@ func (c *Config) JoinOrBootstrap(ctx context.Context) (*datadir.Identity, error)
 			c.Log.Info().Int("founders", len(id.Members)).Msg("all founders are empty; a new cluster is founded")
 			return id, nil
 		}
-		if err := sleep(ctx, pause); err != nil {
-			return nil, err
+		if !ctxtime.Sleep(ctx, pause) {
+			return nil, context.Cause(ctx)
 		}
 	}
 }

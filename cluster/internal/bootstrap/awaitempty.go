@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 const awaitEmptyAdvice = "start every member of --join, with its data if it has any, because a member that is down may hold the last copy of a cluster; " +
@@ -41,8 +42,8 @@ func (c *Config) AwaitEmptyContacts(ctx context.Context) error {
 		if w.report("it founds a cluster only when all members of --join have said that they are empty; it waits for "+strings.Join(missing, ", "), awaitEmptyAdvice) {
 			c.Log.Warn().Strs("missing", missing).Str("help", awaitEmptyAdvice).Msg("waiting until all founders have said that they are empty")
 		}
-		if err := sleep(ctx, pause); err != nil {
-			return err
+		if !ctxtime.Sleep(ctx, pause) {
+			return context.Cause(ctx)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/healthlog"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 // Found returns the identity of an initial member of a new cluster, after checking it against the other
@@ -27,8 +28,8 @@ func (c *Config) Found(ctx context.Context) (*datadir.Identity, error) {
 	responses := c.queryOthers(ctx, c.queryTimeout())
 	// A member that has just started names nobody until it has read its log.
 	for pause := firstPause; pause < queryPause && slices.ContainsFunc(responses, func(r response) bool { return r.Running && !r.namesMembers() }); pause *= 2 {
-		if err := sleep(ctx, pause); err != nil {
-			return nil, err
+		if !ctxtime.Sleep(ctx, pause) {
+			return nil, context.Cause(ctx)
 		}
 		responses = c.queryOthers(ctx, c.queryTimeout())
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/healthlog"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/internal/tlserror"
 )
 
@@ -47,8 +48,8 @@ func (c *Config) JoinOnly(ctx context.Context) (*datadir.Identity, error) {
 		} else if err := w.noCluster(responses); err != nil {
 			return nil, err
 		}
-		if err := sleep(ctx, pause); err != nil {
-			return nil, err
+		if !ctxtime.Sleep(ctx, pause) {
+			return nil, context.Cause(ctx)
 		}
 	}
 }

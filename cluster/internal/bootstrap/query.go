@@ -98,16 +98,6 @@ func (c *Config) ask(ctx context.Context, urls []string, timeout time.Duration) 
 	return responses
 }
 
-// sleep returns after d, or with an error when ctx ends.
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-}
-
 // describeMembers formats members like --initial-cluster, for messages.
 func describeMembers(members []peer.Member) string {
 	names := make([]string, len(members))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 // A restore makes a new cluster that clients cannot tell from the old one, since both have the same key and users.
@@ -55,8 +56,8 @@ func (c *Config) CheckRestoredAlone(ctx context.Context, id *datadir.Identity) e
 			return context.Cause(ctx)
 		}
 		c.Waiting("it was restored from a backup, and waits to see whether the other cluster at " + others[i].url + " gets a quorum")
-		if err := sleep(ctx, pause); err != nil {
-			return err
+		if !ctxtime.Sleep(ctx, pause) {
+			return context.Cause(ctx)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/catchup"
 	"github.com/witan-kv/witan/cluster/internal/groupid"
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 // A member that catches up asks all members to keep their logs. The leader may change meanwhile, and no leader hears
@@ -46,7 +47,7 @@ func (s *Set) askWhileCatchingUp(ctx context.Context) {
 			return
 		}
 		var asked uint64
-		for pause := askDelay; sleep(ctx, pause); pause = askInterval {
+		for pause := askDelay; ctxtime.Sleep(ctx, pause); pause = askInterval {
 			position, behind := s.catchUpPosition(ctx)
 			if !behind {
 				break
@@ -81,16 +82,6 @@ func (s *Set) catchUpPosition(ctx context.Context) (position uint64, behind bool
 	return 0, false
 }
 
-// sleep reports false if ctx has ended first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
 // storeFetcher is a groupstore.Transport that shows its progress, and makes the leaders keep their logs.
 type storeFetcher struct {
 	set   *Set
@@ -107,7 +98,7 @@ func (f storeFetcher) FetchStore(ctx context.Context, peerURL string, group int)
 	}
 	r := &fetchedStore{in: in, stop: stop, transfer: f.set.Transfers.Begin(catchup.Progress{Step: catchup.Receive, Group: f.group})}
 	r.announcing.Go(func() {
-		for more := true; more; more = sleep(ctx, askInterval) {
+		for more := true; more; more = ctxtime.Sleep(ctx, askInterval) {
 			f.set.askToKeepLogs(ctx, f.set.RebuildFrom)
 		}
 	})

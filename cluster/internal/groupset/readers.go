@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/internal/pipe"
 )
 
@@ -31,7 +32,7 @@ func (s *Set) WatchReader(ctx context.Context) (_ context.Context, stop func()) 
 	ctx, cancel := context.WithCancelCause(ctx)
 	before := s.writtenBytes()
 	go func() {
-		for sleep(ctx, readerPoll) {
+		for ctxtime.Sleep(ctx, readerPoll) {
 			pinned := s.writtenBytes() - before
 			if _, lowWater := s.Disk.Free(); pinned > lowWater/leastPinnedDivisor && pinned > raftgroup.SpareBytes(s.Disk, s.raftGroups()) {
 				cancel(ErrSlowReader)

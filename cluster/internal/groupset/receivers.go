@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/catchup"
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 // This file decides what a leader gives up for the receiver of a snapshot. It gives up more if it cannot commit without that member.
@@ -19,7 +20,7 @@ func (s *Set) WatchReceiver(g *Group, member uint64, abort func()) (stop func())
 	}
 	ctx, stop := s.WatchReader(context.Background())
 	go func() {
-		for sleep(ctx, time.Second) {
+		for ctxtime.Sleep(ctx, time.Second) {
 			// Dragonboat streams one snapshot of a group at a time.
 			if awaited := s.awaitedVoters(g); len(awaited) > 0 && !slices.Contains(awaited, member) {
 				g.Followers.GiveUp(member, catchup.ForQuorum)

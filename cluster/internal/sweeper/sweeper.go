@@ -25,6 +25,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/v2groups"
 	"github.com/witan-kv/witan/internal/contender"
 	"github.com/witan-kv/witan/internal/coord"
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/internal/wakeup"
 	"github.com/witan-kv/witan/store"
 )
@@ -159,7 +160,7 @@ func (s *Sweeper) Run(ctx context.Context) {
 			return
 		case <-s.wake:
 		}
-		for s.hasWork() && coord.Sleep(ctx, interval) {
+		for s.hasWork() && ctxtime.Sleep(ctx, interval) {
 			since := time.Now().Add(-quietTime)
 			if leader, _, _ := s.group.Leader(); leader != s.group.Self {
 				since = since.Add(-followerDelay)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/internal/service"
 )
 
@@ -94,7 +95,7 @@ func (s *Server) Follow(source Source) {
 					s.log.Warn().Err(err).Msg("DNS cannot read the services, and answers as before")
 				}
 			}
-			s.sleep(pause)
+			ctxtime.Sleep(s.closing, pause)
 		}
 	})
 }
@@ -115,13 +116,5 @@ func (s *Server) publish(snapshot Snapshot, recovered bool) {
 		names := slices.Sorted(maps.Keys(z.leftOut))
 		s.log.Warn().Int("count", len(names)).Strs("services", names[:min(len(names), maxLoggedNames)]).
 			Msg("DNS leaves out services whose names are not DNS labels")
-	}
-}
-
-// sleep waits for d, or until Close.
-func (s *Server) sleep(d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-s.closing.Done():
 	}
 }

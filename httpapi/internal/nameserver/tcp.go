@@ -8,6 +8,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 // The limits of TCP (RFC 7766 §6.2).
@@ -21,7 +23,7 @@ func (s *Server) serveTCP() {
 	for s.closing.Err() == nil {
 		conn, err := s.tcp.Accept()
 		if err != nil { // the listener is closed, or the process is out of file descriptors
-			s.sleep(retryInterval)
+			ctxtime.Sleep(s.closing, retryInterval)
 			continue
 		}
 		entry := s.conns.add(conn)

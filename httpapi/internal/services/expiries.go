@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/internal/coord"
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/internal/wakeup"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
@@ -31,7 +31,7 @@ const (
 // Run keeps the down records until ctx ends. It sleeps while no instance comes or goes.
 func (s *Server) Run(ctx context.Context) {
 	self := s.config.Member.Status().ID
-	for again := true; again; again = coord.Sleep(ctx, retryDelay) {
+	for again := true; again; again = ctxtime.Sleep(ctx, retryDelay) {
 		s.followInstances(ctx, self)
 	}
 }
@@ -92,12 +92,12 @@ func comesOrExpires(e *store.Event) bool {
 }
 
 func (s *Server) settleAll(ctx context.Context, self uint64, events []*store.Event) {
-	if leader, _ := s.config.Member.Leader(); leader.ID != self && !coord.Sleep(ctx, followerDelay) {
+	if leader, _ := s.config.Member.Leader(); leader.ID != self && !ctxtime.Sleep(ctx, followerDelay) {
 		return
 	}
 	for _, e := range events {
 		for isTransient(s.settle(ctx, e)) {
-			if !coord.Sleep(ctx, retryDelay) {
+			if !ctxtime.Sleep(ctx, retryDelay) {
 				return
 			}
 		}

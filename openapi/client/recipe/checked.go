@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/coord"
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/internal/service"
 )
 
@@ -97,7 +98,7 @@ func (g *registration) keepDown(ctx context.Context, latest func() *DownError) e
 		if ctx.Err() != nil {
 			return nil
 		}
-		if err != nil || !coord.Sleep(ctx, downReportInterval) {
+		if err != nil || !ctxtime.Sleep(ctx, downReportInterval) {
 			return err
 		}
 	}

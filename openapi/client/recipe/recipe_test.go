@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/coord"
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
@@ -75,7 +75,7 @@ func testRenewal(f fixture) {
 		lock.TTL += time.Second
 		lease := must(lock.Acquire(f.ctx))
 		defer lease.held.Abort(f.ctx)
-		return coord.Sleep(lease.Context(), lock.TTL*3/2)
+		return ctxtime.Sleep(lease.Context(), lock.TTL*3/2)
 	})
 }
 

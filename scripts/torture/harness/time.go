@@ -4,6 +4,8 @@ import (
 	"context"
 	"math/rand/v2"
 	"time"
+
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 const (
@@ -19,12 +21,8 @@ const (
 
 // Sleep waits for d. It returns the error of ctx if ctx ends first.
 func Sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
+	ctxtime.Sleep(ctx, d)
+	return ctx.Err()
 }
 
 // Allow returns a time limit with the slack of the run.

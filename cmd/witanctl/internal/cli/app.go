@@ -88,15 +88,6 @@ func (a *App) Bounded(ctx context.Context) (context.Context, context.CancelFunc)
 	return context.WithTimeout(ctx, a.TotalTimeout)
 }
 
-// Sleep waits for d and reports whether ctx is still alive.
-func Sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
-}
-
 // rejectUnknownCommands makes a mistyped subcommand an error at every level.
 // By default cobra prints the help of the parent and reports success.
 func (a *App) rejectUnknownCommands(cmd *cobra.Command) {

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/internal/tlserror"
 	"github.com/witan-kv/witan/openapi/client"
 )
@@ -31,7 +32,7 @@ func AwaitMembers[T any](ctx context.Context, app *App, connect func(context.Con
 		if first {
 			app.Warnf("Waiting for the cluster: %s", Message(err))
 		}
-		if !Sleep(ctx, connectInterval) {
+		if !ctxtime.Sleep(ctx, connectInterval) {
 			return connected, ctx.Err()
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
 
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -131,7 +132,7 @@ func (f *passwordFile) interceptLogin(ctx context.Context, method string, req, r
 	for {
 		password, ok := f.take()
 		if !ok {
-			if !Sleep(ctx, RefusalInterval/10) {
+			if !ctxtime.Sleep(ctx, RefusalInterval/10) {
 				return ctx.Err()
 			}
 			continue
@@ -156,7 +157,7 @@ func (f *passwordFile) interceptLogin(ctx context.Context, method string, req, r
 // CanResumeWatch reports whether a v3 watch may start again after a change of the password, which cancels
 // it. It waits until --password-file has one that is accepted.
 func (a *App) CanResumeWatch(ctx context.Context, c *clientv3.Client, key string, keys clientv3.OpOption) bool {
-	if !a.Connection.followsPasswordFile() || !Sleep(ctx, RefusalInterval) {
+	if !a.Connection.followsPasswordFile() || !ctxtime.Sleep(ctx, RefusalInterval) {
 		return false
 	}
 	_, err := c.Get(ctx, key, keys, clientv3.WithLimit(1), clientv3.WithKeysOnly())

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/internal/hedge"
 )
 
@@ -225,7 +226,7 @@ func (w *probedWatch) checkReplaced(reached int64) {
 
 // checkLag probes again if the cluster is ahead of the member's progress.
 func (w *probedWatch) checkLag(progress int64) {
-	if current, ok := w.clusterRevision(); ok && current > progress && Sleep(w.ctx, catchUpTime) {
+	if current, ok := w.clusterRevision(); ok && current > progress && ctxtime.Sleep(w.ctx, catchUpTime) {
 		w.expected.Store(current)
 		w.probe()
 	}
@@ -249,7 +250,7 @@ func (w *probedWatch) receive(r *pb.WatchResponse) error {
 	// The second wait begins with the probe, so that a pause of this process is no failure.
 	defer time.AfterFunc(probeAfter, func() {
 		go w.probe()
-		if Sleep(waiting, probePatience<<w.history.doublings.Load()) {
+		if ctxtime.Sleep(waiting, probePatience<<w.history.doublings.Load()) {
 			w.cancel(ErrSilentWatch)
 		}
 	}).Stop()

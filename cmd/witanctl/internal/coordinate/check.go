@@ -18,6 +18,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/child"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/internal/pemfile"
 	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/openapi/client/recipe"
@@ -109,7 +110,7 @@ type health struct {
 // repeat runs the check until ctx ends, logs each change of its state, and sends whether the instance is down.
 func (c *healthCheck) repeat(ctx context.Context, app *cli.App, address string, h *health, results chan<- *recipe.DownError) {
 	loggedFailure := false
-	for again := true; again; again = cli.Sleep(ctx, c.interval) {
+	for again := true; again; again = ctxtime.Sleep(ctx, c.interval) {
 		output, err := c.probe(ctx)
 		if ctx.Err() != nil {
 			return

@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/internal/contender"
 	"github.com/witan-kv/witan/internal/coord"
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/internal/timefmt"
 	"github.com/witan-kv/witan/openapi/client/recipe"
 )
@@ -102,7 +103,7 @@ func unlessStarted[T any](h *holder, contend func(context.Context) (T, error)) f
 		waiting, stop := context.WithCancelCause(ctx)
 		defer stop(nil)
 		go func() {
-			for cli.Sleep(waiting, markPollInterval) {
+			for ctxtime.Sleep(waiting, markPollInterval) {
 				if err := h.findMark(waiting); err != nil {
 					stop(err)
 				}
@@ -115,7 +116,7 @@ func unlessStarted[T any](h *holder, contend func(context.Context) (T, error)) f
 			return lease, started
 		}
 		if errors.Is(err, recipe.ErrLocked) { // cron starts all hosts at once, so the holder may be about to create the mark
-			cli.Sleep(ctx, markPollInterval)
+			ctxtime.Sleep(ctx, markPollInterval)
 		}
 		if started := h.findMark(ctx); started != nil {
 			return lease, started
@@ -140,7 +141,7 @@ func (h *holder) startCooldown(ctx context.Context, lease heldLease) error {
 		if !errors.Is(err, kvclient.ErrChanged) && !kvclient.IsTemporary(err) {
 			return err
 		}
-		if !cli.Sleep(ctx, markPollInterval) {
+		if !ctxtime.Sleep(ctx, markPollInterval) {
 			return err
 		}
 		if err := lease.Err(); err != nil {

@@ -13,6 +13,7 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/openapi/client/recipe"
 )
 
@@ -59,7 +60,7 @@ func (s *v3Lease) renewedAt(sent time.Time) { s.deadline.Store(new(sent.Add(s.tt
 
 func (s *v3Lease) renew() {
 	interval := s.ttl / renewalsPerTTL
-	for pause := interval; cli.Sleep(s.ctx, min(pause, time.Until(s.Deadline()))); {
+	for pause := interval; ctxtime.Sleep(s.ctx, min(pause, time.Until(s.Deadline()))); {
 		sent := time.Now()
 		if !sent.Before(s.Deadline()) {
 			s.end(errNotRenewed)

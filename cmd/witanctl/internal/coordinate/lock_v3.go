@@ -18,6 +18,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/v3/output"
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/openapi/client/recipe"
 )
 
@@ -151,7 +152,7 @@ func (h *holder) rejoining(contend func(context.Context) (*v3Lease, error)) func
 		}
 		h.app.WarnOfFailure("Waiting again, with a new lease: %v.", err)
 		for errors.Is(err, errNotRenewed) || kvclient.IsTemporary(err) {
-			if !cli.Sleep(ctx, time.Second) {
+			if !ctxtime.Sleep(ctx, time.Second) {
 				return nil, ctx.Err()
 			}
 			s, err = contend(ctx)

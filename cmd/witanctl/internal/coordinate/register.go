@@ -15,6 +15,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/child"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/internal/service/servicelist"
 	"github.com/witan-kv/witan/openapi/client"
@@ -215,7 +216,7 @@ func (in *instance) persist(ctx context.Context) {
 			warned = time.Now()
 			in.app.Warnf("%s cannot be registered: %s; trying again", in.label, cli.Message(err))
 		}
-		if !cli.Sleep(ctx, cli.RefusalInterval) {
+		if !ctxtime.Sleep(ctx, cli.RefusalInterval) {
 			return
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/connectivity"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/internal/keyrange"
 )
 
@@ -35,7 +36,7 @@ func (s *v3) watch(ctx context.Context, part keyrange.Range, askProgress bool, o
 		responses := watcher.Watch(ctx, string(key), append(opts, clientv3.WithRange(string(end)))...)
 		if askProgress {
 			go func() {
-				for watcher.RequestProgress(ctx) == nil && cli.Sleep(ctx, progressInterval) {
+				for watcher.RequestProgress(ctx) == nil && ctxtime.Sleep(ctx, progressInterval) {
 					continue
 				}
 			}()

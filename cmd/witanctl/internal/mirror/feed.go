@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync/atomic"
 
-	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 // How much a feed reads ahead. etcd keeps only 1,000 events of v2, and may compact those of v3, so they
@@ -57,7 +57,7 @@ func (f *feed) add(ctx context.Context, e event) {
 	f.bytes.Add(int64(e.size()))
 	f.events <- e
 	for f.bytes.Load() > feedBytes && ctx.Err() == nil {
-		cli.Sleep(ctx, tick)
+		ctxtime.Sleep(ctx, tick)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 const (
@@ -51,7 +52,7 @@ func (c *copier) keepFollowing(ctx context.Context) error {
 		}
 		c.safe = false
 		c.flushOrigin(ctx)
-		cli.Sleep(ctx, retryPause-time.Since(start))
+		ctxtime.Sleep(ctx, retryPause-time.Since(start))
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
-	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 const (
@@ -27,14 +27,14 @@ func (l *leases) keep(ctx context.Context) {
 	}
 	ctx, l.stopKeeper = context.WithCancel(ctx)
 	l.keeper.Go(func() {
-		for cli.Sleep(ctx, tick) {
+		for ctxtime.Sleep(ctx, tick) {
 			if now := time.Now(); len(l.matching(func(e lease) bool { return e.due.Before(now) })) > 0 {
 				l.note(l.renew(ctx, l.matching(func(e lease) bool { return e.due.Before(now.Add(renewAhead)) })))
 			}
 		}
 	})
 	l.keeper.Go(func() {
-		for pause := listPause; cli.Sleep(ctx, pause); {
+		for pause := listPause; ctxtime.Sleep(ctx, pause); {
 			start := time.Now()
 			l.note(l.copyListed(ctx))
 			pause = max(listPause, checkPause*time.Since(start))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 // countInterval is how often make-mirror prints the number of its writes.
@@ -80,7 +81,7 @@ func (m *makeMirror) run(ctx context.Context, app *cli.App, args []string) error
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	counter.Go(func() {
-		for cli.Sleep(ctx, countInterval) {
+		for ctxtime.Sleep(ctx, countInterval) {
 			c.progress.Clear()
 			_ = app.Printf("%d\n", c.writes.Load()) // the copy matters more than its count
 		}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/internal/keyrange"
 )
 
@@ -76,7 +77,7 @@ func call[Request, Response any](ctx context.Context, s *v3side, method func(con
 	defer cancel()
 	for attempt := 1; ; attempt++ {
 		response, err := method(ctx, request, append(options, failFast)...)
-		if cli.V3Code(err) != codes.Unavailable || attempt == callAttempts || !cli.Sleep(ctx, tick) {
+		if cli.V3Code(err) != codes.Unavailable || attempt == callAttempts || !ctxtime.Sleep(ctx, tick) {
 			return response, s.wrap(rpctypes.Error(err))
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 const (
@@ -114,7 +115,7 @@ func writeStream(ctx context.Context, app *cli.App, path string, content []byte)
 		if info, _ := os.Stat(path); !errors.Is(err, syscall.ENXIO) || info == nil || info.Mode().Type() != fs.ModeNamedPipe {
 			return err
 		}
-		if !cli.Sleep(ctx, readerPoll) {
+		if !ctxtime.Sleep(ctx, readerPoll) {
 			return context.Cause(ctx)
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 const (
@@ -30,9 +30,9 @@ func (f *follower) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		if err := f.round(ctx); err != nil {
 			f.report(ctx, err)
-			cli.Sleep(ctx, retryInterval)
+			ctxtime.Sleep(ctx, retryInterval)
 		}
-		cli.Sleep(ctx, f.delay)
+		ctxtime.Sleep(ctx, f.delay)
 	}
 }
 

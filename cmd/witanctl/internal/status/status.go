@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/internal/doctor"
 )
 
@@ -87,7 +88,7 @@ func watchStatus(ctx context.Context, app *cli.App, c *cli.Cluster, interval tim
 	if interval <= 0 {
 		return errors.New("--interval must be positive")
 	}
-	for ; ; cli.Sleep(ctx, interval) {
+	for ; ; ctxtime.Sleep(ctx, interval) {
 		members, err := queryMembers(ctx, c)
 		if ctx.Err() != nil {
 			return nil

@@ -19,6 +19,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/internal/hedge"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/recipe"
@@ -92,7 +93,7 @@ func template(ctx context.Context, w *waiter) error {
 			return nil
 		}
 		if err != nil || kvclient.V2(c).AwaitChange(ctx, w.dir(), r.Index) != nil {
-			cli.Sleep(ctx, 5*time.Second)
+			ctxtime.Sleep(ctx, 5*time.Second)
 		}
 	}
 	return ctx.Err()
@@ -159,12 +160,12 @@ func watchV3(ctx context.Context, w *waiter) error {
 		grpc.WithStreamInterceptor(cli.ProbeWatches(func(string, ...any) {})),
 		grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
 			if address != w.addresses[0] {
-				cli.Sleep(ctx, 100*time.Millisecond) // so that the first stream goes to member 0
+				ctxtime.Sleep(ctx, 100*time.Millisecond) // so that the first stream goes to member 0
 			}
 			return w.site.dial(ctx, address)
 		})))
 	defer conn.Close()
-	for next := int64(0); ; cli.Sleep(ctx, 100*time.Millisecond) {
+	for next := int64(0); ; ctxtime.Sleep(ctx, 100*time.Millisecond) {
 		err := receiveV3(ctx, conn, w.id, &next)
 		if code := status.Code(err); code != codes.Unavailable && code != codes.Internal || rpctypes.ErrorDesc(err) == rpctypes.ErrNoLeader.Error() {
 			return err

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/internal/doctor"
 	"github.com/witan-kv/witan/openapi/client"
 )
@@ -56,7 +57,7 @@ func clusterHealthCommand(app *cli.App) *cobra.Command {
 				if !app.JSON() {
 					fmt.Fprint(app.Stdout, "\nnext check after 10 second...\n\n")
 				}
-				if !cli.Sleep(ctx, 10*time.Second) {
+				if !ctxtime.Sleep(ctx, 10*time.Second) {
 					return nil
 				}
 				if current, err := c.Members(ctx); err == nil {

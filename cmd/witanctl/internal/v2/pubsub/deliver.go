@@ -14,6 +14,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/child"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/openapi/client/recipe"
 )
 
@@ -69,7 +70,7 @@ func (s *subscriber) handle(ctx context.Context, sub *recipe.Subscription, m *re
 		delay := max(failing.add(m.ID, s.delay), failed.retryAfter)
 		if failing.count != s.tries {
 			s.app.Warnf("Message %s: %v; retrying in %s.", m.ID, err, delay.Round(time.Millisecond))
-			cli.Sleep(held, delay)
+			ctxtime.Sleep(held, delay)
 			return nil
 		}
 		s.app.Warnf("Message %s: %v; skipped, since --tries is %d.", m.ID, err, s.tries)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/child"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/openapi/client/recipe"
 )
 
@@ -155,7 +156,7 @@ func (s *subscriber) patience() time.Duration {
 func (s *subscriber) afterInterrupt(ctx context.Context) (context.Context, context.CancelFunc) {
 	longer, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() {
-		cli.Sleep(longer, s.patience())
+		ctxtime.Sleep(longer, s.patience())
 		cancel()
 	})
 	return longer, func() { stop(); cancel() }

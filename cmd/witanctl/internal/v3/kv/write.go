@@ -12,6 +12,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/v3/output"
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 // rangeDelay is the time that a person gets to stop a del that names two keys.
@@ -120,7 +121,7 @@ func (d *delRequest) run(cmd *cobra.Command, app *cli.App, args []string) error 
 	}
 	if len(args) == 2 && !d.isRange && cli.IsTerminal(app.Stderr) {
 		app.Warnf("Warning: this removes all keys from %q up to %q. Ctrl-C stops it within %v; --range does not wait.", args[0], args[1], rangeDelay)
-		if !cli.Sleep(cmd.Context(), rangeDelay) {
+		if !ctxtime.Sleep(cmd.Context(), rangeDelay) {
 			return cmd.Context().Err()
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/v3/output"
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 // retryPause is the time between a failed renewal and the next.
@@ -21,7 +22,7 @@ const retryPause = 500 * time.Millisecond
 // lease that outlives an election or an outage would then be called expired.
 func (l *commands) renew(ctx context.Context, c *clientv3.Client, id clientv3.LeaseID) error {
 	warned := false // since the last renewal
-	for pause := time.Duration(0); cli.Sleep(ctx, pause); {
+	for pause := time.Duration(0); ctxtime.Sleep(ctx, pause); {
 		attempt, cancel := l.app.Bounded(ctx)
 		r, err := c.KeepAliveOnce(attempt, id)
 		cancel()

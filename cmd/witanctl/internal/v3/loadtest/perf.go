@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/ctxtime"
 )
 
 // The sizes and the limits of etcdctl's check perf.
@@ -39,7 +40,7 @@ most 0.1 s. To measure maximum throughput, use "witanctl v3 bench".`,
 		start := time.Now()
 		result := t.write(ctx, perfKeySize, perfValueSize, func(yield func(string) bool) {
 			for n := 1; time.Since(start) < duration && yield(fmt.Sprintf("%v of %v", time.Since(start).Truncate(time.Second), duration)); n++ {
-				cli.Sleep(ctx, time.Until(start.Add(time.Duration(n)*time.Second/time.Duration(t.perSecond))))
+				ctxtime.Sleep(ctx, time.Until(start.Add(time.Duration(n)*time.Second/time.Duration(t.perSecond))))
 			}
 		})
 		return judge(result, float64(result.count)/time.Since(start).Seconds(), t.perSecond), nil
