@@ -13,6 +13,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/internal/formats"
@@ -200,15 +201,22 @@ func TestAddedGroupIsVerifiedAndRecovered(t *testing.T) {
 	})
 }
 
-// A cluster that is restored at version 1 gains an empty group, whose log does not continue the backup.
+// Releases up to 0.11.0 can restore a cluster at version 1, without the v3 group. It gains an empty one,
+// whose log does not continue the backup.
 func TestRestoredClusterGainsAnEmptyGroup(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		file, _ := clustertest.Backup(t, clustertest.Start(t, clustertest.Options{}).Nodes[0])
 		restored := clustertest.Prepare(t, clustertest.Options{})
-		held := restored.Config(0).Offline()
-		held.MaxClusterVersion = 1
-		if _, err := offline.Restore(t.Context(), held, bytes.NewReader(file), 0); err != nil {
+		cfg := restored.Config(0).Offline()
+		if _, err := offline.Restore(t.Context(), cfg, bytes.NewReader(file), 0); err != nil {
+			t.Fatal(err)
+		}
+		id := identity(t, restored, 0)
+		v3Store := datadir.StoreDir(cfg.DataDir, id.Added[0].Entry)
+		id.FirstVersion, id.Inherited, id.Added, id.V3Auth = 0, nil, nil, nil
+		id.Require(formats.ClusterInitial)
+		if err := errors.Join(id.Save(cfg.DataDir), os.RemoveAll(v3Store)); err != nil {
 			t.Fatal(err)
 		}
 		restored.Restart(0)
