@@ -64,7 +64,7 @@ func (c backupClient) expectBoth(token string, noQuorum bool) {
 	}
 	header, file := apitest.Expect(c.T, c.address, "GET /v2/backup?stale=true", "", 200, "", apitest.Basic("root:pw"))
 	for data, marked := range map[string]bool{string(snapshot): snapshotMarked, file: header.Get(backup.NoQuorumHeader) == "true"} {
-		found, err := offline.VerifyBackup(t.Context(), bytes.NewReader([]byte(data)))
+		found, err := offline.VerifyBackup(c.T.Context(), bytes.NewReader([]byte(data)))
 		if err != nil || found.Nodes != survivorKeys || found.FlatKeys != survivorKeys || !found.FlatUsers.Enabled || found.NoQuorum != noQuorum || marked != noQuorum {
 			c.T.Fatalf("got %+v, marked %v, %v; want all keys, and NoQuorum %v", found, marked, err, noQuorum)
 		}

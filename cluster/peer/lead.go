@@ -63,12 +63,8 @@ func (t *Transport) AnnounceLead(member, shard, term uint64) {
 	if !t.backlogs.announce(remoteReplica{member, shard}, time.Since(t.epoch)) {
 		return
 	}
-	t.enqueue(route{member, urgentLane}, leadFrame(shard, term))
-}
-
-// leadFrame returns an announcement. Its receiver ignores term 0.
-func leadFrame(shard, term uint64) []byte {
-	return newFrame(frameLead, binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, shard), term))
+	payload := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, shard), term)
+	t.enqueue(route{member, urgentLane}, newFrame(frameLead, payload))
 }
 
 // receiveLead passes an announcement on, if a heartbeat with its term would be valid.

@@ -19,7 +19,6 @@ const (
 	headerData      = "X-Witan-Data"
 	headerGroups    = "X-Witan-Groups"
 	headerInSync    = "X-Witan-In-Sync"
-	headerResting   = "X-Witan-Resting"
 	headerDisputed  = "X-Witan-Disputed"
 	headerUnused    = "X-Witan-Unused"
 	headerTokenHash = "X-Witan-Token-Hash" //nolint:gosec // the name of a header
@@ -57,7 +56,6 @@ type Description struct {
 	Groups   int
 	Data     Data
 	InSync   bool // see Info.InSync
-	Resting  bool // see Info.Resting
 	Disputed bool // see Info.Disputed
 	Unused   bool // see Info.Unused
 
@@ -82,7 +80,7 @@ func (d Dialer) readDescription(resp *http.Response, peerURL string) (Descriptio
 		desc.Member, _ = parseTarget(h.Get(headerMember))
 		d.Ranks.Hear(desc.Member, h.Get(headerRank))
 	}
-	desc.InSync, desc.Resting = h.Get(headerInSync) != "", h.Get(headerResting) == "1"
+	desc.InSync = h.Get(headerInSync) != ""
 	desc.Disputed = h.Get(headerDisputed) != ""
 	desc.Unused = h.Get(headerUnused) != ""
 	desc.TokenHash, _ = parseTarget(h.Get(headerTokenHash))

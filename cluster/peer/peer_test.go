@@ -18,6 +18,7 @@ import (
 	"github.com/rs/zerolog"
 	"go.uber.org/goleak"
 
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
@@ -357,7 +358,7 @@ func TestMembersAndVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := Member{ID: alice, PeerURLs: []string{"http://a:1"}, Name: "alice"}
-	if diff := cmp.Diff(Description{Cluster: described.Cluster, Members: []Member{want}}, described); diff != "" || described.Cluster == "" {
+	if diff := cmp.Diff(Description{Cluster: described.Cluster, Members: []Member{want}, Supported: formats.Cluster}, described); diff != "" || described.Cluster == "" {
 		t.Error(diff)
 	}
 	for path, body := range map[string]string{"/version": `{"etcdserver":"2.3.8"}`, "/members": `[{"id":161,`} {

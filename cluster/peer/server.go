@@ -67,7 +67,7 @@ func NewServer(t *Transport, info Info, log zerolog.Logger) *Server {
 	mux.HandleFunc("GET /members", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set(headerClusterID, info.Cluster)
 		w.Header().Set(headerMember, Target(t.cfg.Self))
-		for header, holds := range map[string]func() bool{headerRunning: info.Running, headerInSync: info.InSync, headerResting: info.Resting, headerDisputed: info.Disputed, headerUnused: info.Unused} {
+		for header, holds := range map[string]func() bool{headerRunning: info.Running, headerInSync: info.InSync, headerDisputed: info.Disputed, headerUnused: info.Unused} {
 			if holds != nil && holds() {
 				w.Header().Set(header, "1")
 			}

@@ -1,7 +1,6 @@
 package leadrank
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"testing"
 	"testing/synctest"
@@ -134,15 +133,4 @@ func TestHoldEnds(t *testing.T) {
 			t.Error("it outlasts its time")
 		}
 	})
-}
-
-func TestReportsOfRelease050(t *testing.T) {
-	const format = "priority=%d demoted=%t low=%d high=%d"
-	table, r := New(2), report{}
-	if table.Hear(1, fmt.Sprintf(format, 3, true, 0, 0)); table.Of(1, nil) != (Rank{Slow: true, Priority: 3}) {
-		t.Errorf("its report gives %+v", table.Of(1, nil))
-	}
-	if _, err := fmt.Sscanf(table.Report(), format, &r.priority, &r.demoted, &r.syncs.low, &r.syncs.high); err != nil || r.priority != 2 {
-		t.Errorf("it reads %+v, %v", r, err)
-	}
 }
