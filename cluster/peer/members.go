@@ -19,15 +19,10 @@ const (
 	headerData      = "X-Witan-Data"
 	headerGroups    = "X-Witan-Groups"
 	headerInSync    = "X-Witan-In-Sync"
-	headerResting   = "X-Witan-Resting"
 	headerDisputed  = "X-Witan-Disputed"
 	headerUnused    = "X-Witan-Unused"
 	headerTokenHash = "X-Witan-Token-Hash" //nolint:gosec // the name of a header
 )
-
-// outranked is a value of headerResting for release 0.4.0, which knows no ranks. Its balancer gives no group
-// to a member that sends any value.
-const outranked = "outranked"
 
 // Data says what the data directory of a process holds. It is empty if the process does not say.
 type Data string
@@ -61,11 +56,11 @@ type Description struct {
 	Groups   int
 	Data     Data
 	InSync   bool // see Info.InSync
-	Resting  bool // see Info.Resting
 	Disputed bool // see Info.Disputed
 	Unused   bool // see Info.Unused
 
 	TokenHash uint64 // see Info.TokenHash
+	Supported int    // see Release.Supported
 }
 
 // Describe reads /members from the peer port at a URL.
@@ -85,10 +80,11 @@ func (d Dialer) readDescription(resp *http.Response, peerURL string) (Descriptio
 		desc.Member, _ = parseTarget(h.Get(headerMember))
 		d.Ranks.Hear(desc.Member, h.Get(headerRank))
 	}
-	desc.InSync, desc.Resting = h.Get(headerInSync) != "", h.Get(headerResting) == "1"
+	desc.InSync = h.Get(headerInSync) != ""
 	desc.Disputed = h.Get(headerDisputed) != ""
 	desc.Unused = h.Get(headerUnused) != ""
 	desc.TokenHash, _ = parseTarget(h.Get(headerTokenHash))
+	desc.Supported = releaseOf(h).Supported
 	desc.Founding, _ = parseTarget(h.Get(headerBootstrapID))
 	desc.Groups, _ = strconv.Atoi(h.Get(headerGroups))
 	if resp.StatusCode == http.StatusServiceUnavailable && desc.Data == DataNone {

@@ -1,7 +1,6 @@
 package leadrank
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"testing"
 	"testing/synctest"
@@ -82,13 +81,13 @@ func TestDemotionEndsWithTimeAndFastSyncs(t *testing.T) {
 					own.ObserveSync(step.sync)
 				}
 				peer.Hear(1, own.Report()+" later=1")
-				if got := peer.Of(1, []uint64{1}); got != (Rank{Slow: step.slow, Priority: 1}) || own.Outranked() != step.slow {
+				if got := peer.Of(1, []uint64{1}); got != (Rank{Slow: step.slow, Priority: 1}) {
 					t.Errorf("%v, step %d: %+v", lasts, i, got)
 				}
 			}
 		}
-		if peer.Hear(1, ""); peer.Outranked() {
-			t.Error("a member keeps its priority after going back to an earlier release")
+		if peer.Hear(1, ""); peer.Of(1, []uint64{1}) != (Rank{}) {
+			t.Error("a member keeps its priority without a report")
 		}
 	})
 }
@@ -134,15 +133,4 @@ func TestHoldEnds(t *testing.T) {
 			t.Error("it outlasts its time")
 		}
 	})
-}
-
-func TestReportsOfRelease050(t *testing.T) {
-	const format = "priority=%d demoted=%t low=%d high=%d"
-	table, r := New(2), report{}
-	if table.Hear(1, fmt.Sprintf(format, 3, true, 0, 0)); table.Of(1, nil) != (Rank{Slow: true, Priority: 3}) {
-		t.Errorf("its report gives %+v", table.Of(1, nil))
-	}
-	if _, err := fmt.Sscanf(table.Report(), format, &r.priority, &r.demoted, &r.syncs.low, &r.syncs.high); err != nil || r.priority != 2 {
-		t.Errorf("it reads %+v, %v", r, err)
-	}
 }
