@@ -13,6 +13,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/v3auth"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -71,9 +72,13 @@ func TestSlowRequestsEndWithTheirClients(t *testing.T) {
 // slowLogins is a member whose users are not known until the context of the request ends.
 type slowLogins struct{ *hangingMember }
 
-func (m slowLogins) LocalAuth() (*auth.Table, bool) { return m.users.Load(), false }
+func (m slowLogins) LocalAuthTables() (*auth.Table, *v3auth.Table, bool) {
+	return m.users.Load(), noV3Users, false
+}
 
-func (m slowLogins) Auth(ctx context.Context) (*auth.Table, error) { return nil, m.hang(ctx) }
+func (m slowLogins) AuthTables(ctx context.Context) (*auth.Table, *v3auth.Table, error) {
+	return nil, nil, m.hang(ctx)
+}
 
 func TestLoginsEndWithTheirClients(t *testing.T) {
 	t.Parallel()

@@ -57,13 +57,3 @@ func TestDocsPage(t *testing.T) {
 		t.Errorf("an unknown file: %s", resp.Status)
 	}
 }
-
-func TestV3GetsAHint(t *testing.T) {
-	address := apitest.Serve(t, newMember(t), httpapi.Config{})
-	for _, path := range []string{"/v3/kv/range", "/v3beta/kv/put", "/v3alpha/watch"} {
-		resp, body := apitest.Request(t, address, "POST", path, `{"key":"YQ=="}`, "Content-Type: application/json")
-		if resp.StatusCode != http.StatusNotImplemented || !strings.Contains(body, "ETCDCTL_API=2") {
-			t.Errorf("%s: %s %s", path, resp.Status, body)
-		}
-	}
-}

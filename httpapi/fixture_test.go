@@ -20,14 +20,17 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/v3auth"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/backup"
 	"github.com/witan-kv/witan/watch"
 )
 
 // member is a Backend without raft: commands go straight to a real store, and events to a real hub.
-// Tests inject errors with fail, and move the TTL clock with advance.
+// Its cluster has not gained the v3 API. Tests inject errors with fail, and move the TTL clock with advance.
 type member struct {
+	unclustered
+
 	st  *store.Store
 	hub *watch.Hub
 
@@ -35,6 +38,7 @@ type member struct {
 	raftIndex uint64
 	members   []cluster.Member
 	users     atomic.Pointer[auth.Table] // changed under mu
+	enforcers sync.Map                   // of *func(), for OnAuthChange
 
 	failMu  sync.Mutex
 	failure error // if not nil, every call returns it
@@ -194,15 +198,36 @@ func (m *member) Auth(context.Context) (*auth.Table, error) { return m.users.Loa
 
 func (m *member) LocalAuth() (*auth.Table, bool) { return m.users.Load(), true }
 
-func (m *member) ChangeAuth(_ context.Context, c *auth.Command) (before, after *auth.Table, err error) {
+func (m *member) AuthTables(context.Context) (*auth.Table, *v3auth.Table, error) {
+	return m.users.Load(), noV3Users, nil
+}
+
+func (m *member) LocalAuthTables() (*auth.Table, *v3auth.Table, bool) {
+	return m.users.Load(), noV3Users, true
+}
+
+func (m *member) OnAuthChange(enforce func()) (remove func()) {
+	m.enforcers.Store(&enforce, nil)
+	return func() { m.enforcers.Delete(&enforce) }
+}
+
+func (m *member) ChangeAuthIf(_ context.Context, c *auth.Command, allow func() error) (before, after *auth.Table, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if allow != nil {
+		if err := allow(); err != nil {
+			return nil, nil, err
+		}
+	}
 	before = m.users.Load()
 	if after, err = before.Apply(c); err != nil {
 		return nil, nil, err
 	}
 	m.users.Store(after)
 	m.hub.EndDenied()
+	for enforce := range m.enforcers.Range {
+		(*enforce.(*func()))()
+	}
 	return before, after, nil
 }
 
@@ -266,6 +291,10 @@ func (m *member) Members() []cluster.Member {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return slices.Clone(m.members)
+}
+
+func (m *member) CurrentMembers(context.Context) ([]cluster.Member, error) {
+	return m.Members(), m.failing()
 }
 
 func (m *member) AddMember(_ context.Context, peerURLs cluster.PeerURLs) (cluster.Member, error) {

@@ -84,7 +84,7 @@ func TestIsolatedFollowerServesNoLinearizableRead(t *testing.T) {
 		time.Sleep(2 * time.Second) // so that RevisionAt has a past
 		reads := map[string]func() bool{
 			"RevisionAt": func() bool {
-				_, _, err := space.(v3kv.Times).RevisionAt(t.Context(), "1s")
+				_, _, err := space.RevisionAt(t.Context(), "1s")
 				return err == nil
 			},
 			"Observe": func() bool {

@@ -93,19 +93,17 @@ func expectCall(t *testing.T, address, method, want string) {
 	}
 }
 
-// A Backend without a v3 key space answers as package v3compat does, also behind a gateway.
-func TestCallsAreCounted(t *testing.T) {
+// Until its cluster has the v3 API, a member serves the calls that need no keys, also behind a gateway.
+func TestCallsWithoutV3Keys(t *testing.T) {
 	t.Parallel()
 	for _, d := range memberAndGateway(t, 0) {
-		expectCall(t, d.address, kvPut, "12 this server speaks the v2 API")
 		expectCall(t, d.address, memberList, "0 ")
 		expectCall(t, d.address, alarms, "0 ")
-		succeeded := map[string]string{"member": "3", "gateway": "2"}[d.name] // net/http sees no codes
-		apitest.ExpectMetric(t, d.address, `witan_http_requests_total{code="200",method="POST",route="grpc"} `+succeeded)
+		expectCall(t, d.address, kvPut, "14 etcdserver: the v3 API is not served yet")
 	}
 }
 
-// Such a Backend's calls are rejected in gRPC's shape, and count once against a limit.
+// Calls are rejected in gRPC's shape.
 func TestCallsAreRejected(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
@@ -114,10 +112,10 @@ func TestCallsAreRejected(t *testing.T) {
 		expectCall(t, address, memberList, "14 the member has not started yet")
 
 		s.Start(newMember(t))
-		expectCall(t, address, "/etcdserverpb.Maintenance/Status", "0 ") // it reads four routes
+		expectCall(t, address, "/etcdserverpb.Maintenance/Status", "0 ")
 		poll.Until(t, "the rate is exceeded", func() bool {
 			return strings.HasPrefix(call(t, address, memberList), "14 address "+clientIP(t)+" sends too many requests")
 		})
-		expectCall(t, address, alarms, "0 ") // a health check
+		expectCall(t, address, "/grpc.health.v1.Health/Check", "0 ")
 	})
 }

@@ -27,7 +27,6 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/coordapi"
 	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/internal/services"
 	"github.com/witan-kv/witan/httpapi/internal/token"
 	"github.com/witan-kv/witan/httpapi/internal/usageapi"
@@ -160,10 +159,9 @@ type Server struct {
 	started chan struct{}          // closed by Start
 	created time.Time
 
-	grpc      *grpcserver.Server
-	calls     atomic.Pointer[grpcserver.Handler] // set by Start
-	early     atomic.Pointer[earlyBackups]       // set by Opened
-	withoutV3 atomic.Bool                        // the Backend has no v3 key space
+	grpc  *grpcserver.Server
+	calls atomic.Pointer[grpcserver.Handler] // set by Start
+	early atomic.Pointer[earlyBackups]       // set by Opened
 
 	// Set by Start, for DNS and metrics.
 	uses     *coordapi.Server
@@ -280,11 +278,8 @@ func (s *Server) Start(b Backend) {
 		ShuttingDown: func() bool { return s.drainer.Draining() || s.closing.Err() != nil },
 	})
 	reports := clusterreport.New(b, clusterreport.Config{ClusterID: clusterID, Guard: guard, Services: s.services, Local: s.local(guard)})
-	var usage route.Handlers
-	if m, ok := b.(usageapi.Member); ok {
-		usage = usageapi.New(m, usageapi.Config{Guard: guard, Failures: failures, Monitor: &s.meter.Monitor, Closing: s.closing}).Handlers()
-	}
-	s.router.Store(s.startedRouter(guard, usage, reports.Handlers(), keys.Handlers(), registry.Handlers(), s.uses.Handlers(),
+	usage := usageapi.New(b, usageapi.Config{Guard: guard, Failures: failures, Monitor: &s.meter.Monitor, Closing: s.closing})
+	s.router.Store(s.startedRouter(guard, usage.Handlers(), reports.Handlers(), keys.Handlers(), registry.Handlers(), s.uses.Handlers(),
 		administration.Handlers(), s.startV3(b, guard, failures, passwords)))
 	reports.ServePeers()
 	close(s.started)
@@ -292,19 +287,17 @@ func (s *Server) Start(b Backend) {
 
 func (s *Server) newGuard(b Backend, clusterID []string, failures *reply.Reporter, passwords *password.Checker) *access.Guard {
 	c := &s.config
-	v3Users, _ := b.(access.V3Users)
-	quorum, _ := b.(access.Quorum)
 	return access.New(access.Config{
 		Logger: s.log, Failures: failures, ClusterID: clusterID,
 		Users: b, Passwords: passwords, CertUsers: c.CertUsers, CORS: c.CORS, Audit: c.Audit,
-		V3Users: v3Users, Tokens: token.New(c.Tokens), Unprotected: c.UnprotectedAPI, Quorum: quorum, ClusterKey: c.ClusterKey,
+		Tokens: token.New(c.Tokens), Unprotected: c.UnprotectedAPI, Quorum: b, ClusterKey: c.ClusterKey,
 	})
 }
 
 // versionOf returns the source of the version in /version.
 func (c *Config) versionOf(b Backend) func() string {
-	if member, ok := b.(versioned); ok && c.BackendVersion {
-		return member.EtcdVersion
+	if c.BackendVersion {
+		return b.EtcdVersion
 	}
 	return func() string { return c.Version }
 }

@@ -18,28 +18,14 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/v3json"
 	"github.com/witan-kv/witan/httpapi/internal/v3rest"
 	"github.com/witan-kv/witan/httpapi/password"
-	"github.com/witan-kv/witan/httpapi/v3compat"
 	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // This file connects etcd's v3 API to the client port.
 
-// startV3 begins to serve gRPC, and returns the handlers of the v3 API over HTTP/1. If b has no v3 key
-// space at all, HTTP/2 is left to net/http and package v3compat from now on.
+// startV3 begins to serve gRPC, and returns the handlers of the v3 API over HTTP/1.
 func (s *Server) startV3(b Backend, guard *access.Guard, failures *reply.Reporter, passwords *password.Checker) route.Handlers {
-	member, ok := b.(v3api.Member)
-	if !ok {
-		s.withoutV3.Store(true)
-		s.grpc.GoAway()
-		hints := route.Handlers{}
-		for _, rt := range route.Table {
-			if rt.V3 {
-				hints[rt.Pattern] = v3compat.ServeJSONHint
-			}
-		}
-		return hints
-	}
-	serve, handlers := s.newV3(member, b.Healthy, guard, failures, passwords)
+	serve, handlers := s.newV3(b, guard, failures, passwords)
 	s.calls.Store(&serve)
 	s.grpc.Ready()
 	return handlers
@@ -47,12 +33,12 @@ func (s *Server) startV3(b Backend, guard *access.Guard, failures *reply.Reporte
 
 // newV3 returns the handlers of the v3 API, for gRPC and for HTTP/1.
 func (s *Server) newV3(
-	member v3api.Member, healthy func(context.Context) error, guard *access.Guard, failures *reply.Reporter, passwords *password.Checker,
+	b Backend, guard *access.Guard, failures *reply.Reporter, passwords *password.Checker,
 ) (grpcserver.Handler, route.Handlers) {
 	c := &s.config
-	services := v3api.New(member, v3api.Config{
+	services := v3api.New(b, v3api.Config{
 		Logger: s.log, Memory: s.memory, Closing: s.closing,
-		Guard: guard, Passwords: passwords, Failures: failures, Healthy: healthy, Audited: c.Audit != nil,
+		Guard: guard, Passwords: passwords, Failures: failures, Healthy: b.Healthy, Audited: c.Audit != nil,
 		MaxRequestBytes: c.Limits.MaxRequestBytes, ElectionTimeout: c.ElectionTimeout, SlowCall: c.SlowCall,
 		MaxResponseBytes: int(cmp.Or(c.MemoryLimit, 1<<30) / 4), // it exists twice while it is encoded
 		Watches:          s.limiter, WatchProgressInterval: c.WatchProgressInterval,
@@ -76,10 +62,10 @@ func (s *Server) newV3(
 // divertGRPC gives a new connection to the gRPC server if it speaks HTTP/2. See longpoll.Config.Divert.
 func (s *Server) divertGRPC(nc net.Conn, read []byte) (all []byte, taken bool) {
 	all, http2 := grpcserver.Sniff(nc, read)
-	if taken = http2 && !s.withoutV3.Load(); taken {
+	if http2 {
 		s.grpc.Take(nc, all)
 	}
-	return all, taken
+	return all, http2
 }
 
 // startPause is how long a call waits for the member to start before it is rejected. It spreads the 100

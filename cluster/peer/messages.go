@@ -28,6 +28,13 @@ type Replicas interface {
 	CheckProposal(shard, member uint64, c *Claim, command []byte) error
 	// Behind is called when a leader expects acknowledged entries that the log no longer has.
 	Behind(shard, last, expected uint64)
+	// BeginSnapshot is called for each snapshot to or from a member, so that a leader knows for whom to keep its log.
+	// abort ends a snapshot that is being sent. Both results may be nil.
+	BeginSnapshot(sending bool, member, shard, index uint64, abort func()) (chunk func([]byte), end func(complete bool))
+	// PausesSnapshots is that of raftfilter.Config.
+	PausesSnapshots(member, shard uint64) bool
+	// Removed is that of raftfilter.Config.
+	Removed(shard uint64) (commit, term uint64, ok bool)
 }
 
 // Position is the state of a replica as it was written to the raft log.
@@ -54,10 +61,8 @@ func newFilter(t *Transport) *raftfilter.Filter {
 		Boots: t.cfg.Origin.Boots, Replicas: filterReplicas{t.cfg.Replicas}, Rejected: t.logRejected,
 		Heartbeat: t.cfg.Heartbeat, Applied: t.cfg.Applied, MaxUnapplied: t.cfg.MaxUnapplied,
 	}
-	if o, ok := t.cfg.Replicas.(observer); ok {
-		cfg.PausesSnapshots = o.PausesSnapshots
-	}
-	if r, ok := t.cfg.Replicas.(remover); ok {
+	if r := t.cfg.Replicas; r != nil {
+		cfg.PausesSnapshots = r.PausesSnapshots
 		cfg.Removed, cfg.Reply = r.Removed, t.reply
 	}
 	if t.cfg.RoundTrip != nil {

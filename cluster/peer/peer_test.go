@@ -46,6 +46,12 @@ func (anyReplica) Log(uint64, uint64) (last, term uint64, ok bool)    { return 1
 func (anyReplica) Votes(uint64) bool                                  { return true }
 func (anyReplica) CheckProposal(uint64, uint64, *Claim, []byte) error { return nil }
 func (anyReplica) Behind(uint64, uint64, uint64)                      {}
+func (anyReplica) PausesSnapshots(uint64, uint64) bool                { return false }
+func (anyReplica) Removed(uint64) (commit, term uint64, ok bool)      { return 0, 0, false }
+
+func (anyReplica) BeginSnapshot(bool, uint64, uint64, uint64, func()) (chunk func([]byte), end func(bool)) {
+	return nil, nil
+}
 
 // startMember listens as self; where says how to reach the others.
 func startMember(t *testing.T, self uint64, where map[uint64]string) *testMember {

@@ -40,17 +40,6 @@ type Reader interface {
 	Close()
 }
 
-// Accept makes the Poll and Next of a v3kv.Watcher return a *RevisionError for each large revision. That error does not
-// end the watcher, whose position is then past the revision.
-func Accept(watcher any) {
-	if w, ok := watcher.(Acceptor); ok {
-		w.AcceptLargeRevisions()
-	}
-}
-
-// Acceptor is the method behind Accept. v3kv.Watcher is a released interface, and cannot get it.
-type Acceptor interface{ AcceptLargeRevisions() }
-
 // Response is a WatchResponse whose events are read while it is sent. The SendMsg of each encoding takes it. After
 // an error the stream must end, because the client may have a part of the message.
 type Response struct {

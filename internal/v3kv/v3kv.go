@@ -20,6 +20,7 @@ type Space interface {
 	Leases
 	Maintenance
 	Watches
+	Times
 
 	// Header returns a new header with this member's present revision.
 	Header() *pb.ResponseHeader

@@ -27,7 +27,7 @@ type Watches interface {
 //
 // Close may be called at any time. The other methods are for one goroutine at a time. An error
 // other than the context's is final: a *CompactedError, ErrWatchEnded, or the store's. For an
-// exception, see Accept.
+// exception, see AcceptLargeRevisions.
 type Watcher interface {
 	// Revision returns the revision that was the present one when the watcher was created.
 	Revision() int64
@@ -44,6 +44,9 @@ type Watcher interface {
 	Lagging() bool
 	// DropBuffered frees the events that wait to be read. They are read from the history later.
 	DropBuffered()
+	// AcceptLargeRevisions makes Poll and Next return a *RevisionError for each large revision. That error does
+	// not end the watcher, whose position is then past the revision.
+	AcceptLargeRevisions()
 	// Close ends the watcher. It may be called more than once.
 	Close()
 }

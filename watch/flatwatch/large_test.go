@@ -53,7 +53,7 @@ func TestLargeRevisions(t *testing.T) {
 		t.Helper()
 		request.Key, request.RangeEnd, request.StartRevision = []byte("/a/"), []byte("/a0"), 1
 		w := r.mustWatch(t, request)
-		v3kv.Accept(w)
+		w.AcceptLargeRevisions()
 		got, large := drainInParts(t, w)
 		want, err := drain(r.mustWatch(t, request))
 		if err != nil || len(large) != wantLarge || !slices.EqualFunc(got, want, func(a, b *mvccpb.Event) bool { return proto.Equal(a, b) }) {

@@ -44,7 +44,7 @@ type filter struct {
 
 	// Owned by the reader.
 	hasRead      bool // the present poll has read the stored history
-	acceptsLarge bool // see v3kv.Accept
+	acceptsLarge bool // see v3kv.Watcher.AcceptLargeRevisions
 }
 
 func newFilter(r *pb.WatchCreateRequest) filter {

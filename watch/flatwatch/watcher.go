@@ -35,8 +35,6 @@ func (w *watcher) Revision() int64 { return w.revision }
 func (w *watcher) Lagging() bool   { return w.inner.Lagging() }
 func (w *watcher) DropBuffered()   { w.inner.DropBuffered() }
 
-var _ v3kv.Acceptor = (*watcher)(nil)
-
 func (w *watcher) AcceptLargeRevisions() { w.inner.Filter().acceptsLarge = true }
 
 func (w *watcher) Position() int64 {

@@ -2,7 +2,7 @@ package peerhandler
 
 import "github.com/witan-kv/witan/cluster/internal/catchup"
 
-// BeginSnapshot implements the transport's observer. Snapshots of the meta group are too small to follow.
+// BeginSnapshot implements peer.Replicas. Snapshots of the meta group are too small to follow.
 func (h *Handler) BeginSnapshot(sending bool, member, shard, index uint64, abort func()) (chunk func([]byte), end func(complete bool)) {
 	ended := func(complete bool) { h.Groups.Refusals.TransferEnded(sending, complete) }
 	g := h.Groups.ByShard(shard)
@@ -28,7 +28,7 @@ func (h *Handler) BeginSnapshot(sending bool, member, shard, index uint64, abort
 	}
 }
 
-// PausesSnapshots implements the transport's observer.
+// PausesSnapshots implements peer.Replicas.
 func (h *Handler) PausesSnapshots(member, shard uint64) bool {
 	g := h.Groups.ByShard(shard)
 	return g != nil && h.Groups.PausesSnapshots(g, member)

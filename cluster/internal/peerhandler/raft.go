@@ -42,7 +42,7 @@ func (h *Handler) Log(shard, index uint64) (last, term uint64, ok bool) {
 	return last, term, err == nil
 }
 
-// Removed implements the transport's remover. A replica that has started stops only for its removal.
+// Removed implements peer.Replicas. A replica that has started stops only for its removal.
 func (h *Handler) Removed(shard uint64) (commit, term uint64, ok bool) {
 	if g := h.Groups.ByShard(shard); !h.Life.Reached(lifecycle.CatchingUp) || g != nil && !h.Groups.Runs(g) {
 		return 0, 0, false

@@ -81,10 +81,7 @@ type Group struct {
 	adviceLog  zerolog.Logger // for rejections, which may be many
 }
 
-var (
-	_ v3kv.Space = (*Group)(nil)
-	_ v3kv.Times = (*Group)(nil)
-)
+var _ v3kv.Space = (*Group)(nil)
 
 // newGroup returns the space of a machine whose replica has not started.
 func newGroup(m *Machine, c raftgroup.Config) *Group {

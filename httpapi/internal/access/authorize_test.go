@@ -8,17 +8,26 @@ import (
 
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
-// fixedUsers is a table that never changes.
-type fixedUsers struct{ table *auth.Table }
+// fixedUsers has a table of v2 that never changes, and no users of v3.
+type fixedUsers struct {
+	v3auth.Users
+	table *auth.Table
+}
 
-func (u fixedUsers) Auth(context.Context) (*auth.Table, error) { return u.table, nil }
-func (u fixedUsers) LocalAuth() (*auth.Table, bool)            { return u.table, true }
+func (u fixedUsers) AuthTables(context.Context) (*auth.Table, *v3auth.Table, error) {
+	return u.table, new(v3auth.Table), nil
+}
+
+func (u fixedUsers) LocalAuthTables() (*auth.Table, *v3auth.Table, bool) {
+	return u.table, new(v3auth.Table), true
+}
 
 // One rejection has the shape of the API that was called.
 func TestShapesOfADenial(t *testing.T) {
-	g := New(Config{Users: fixedUsers{&auth.Table{Enabled: true}}})
+	g := New(Config{Users: fixedUsers{table: &auth.Table{Enabled: true}}})
 	for _, tt := range []struct {
 		need       route.Access
 		grpc       bool

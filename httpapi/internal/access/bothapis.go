@@ -32,35 +32,28 @@ func (g *Guard) Unprotected(api string) bool { return g.config.Unprotected == ap
 // tables are the users and roles of both APIs at one moment.
 type tables struct {
 	v2 *auth.Table
-	v3 *v3auth.Table // nil if the member has no v3 API
+	v3 *v3auth.Table
 }
 
 // open reports whether neither API has auth enabled.
 func (t tables) open() bool { return !t.v2.Enabled && !t.onlyV3() }
 
 // onlyV3 reports whether v3 has auth enabled and v2 has not. v3's table then rules v2's routes too.
-func (t tables) onlyV3() bool { return !t.v2.Enabled && t.v3 != nil && t.v3.Enabled }
+func (t tables) onlyV3() bool { return !t.v2.Enabled && t.v3.Enabled }
 
 // localTables returns the tables without waiting. Nothing may be granted from them unless current is true.
 func (g *Guard) localTables() (t tables, current bool) {
-	if g.config.V3Users == nil {
-		t.v2, current = g.config.Users.LocalAuth()
-	} else {
-		t.v2, t.v3, current = g.config.V3Users.LocalAuthTables()
-	}
+	t.v2, t.v3, current = g.config.Users.LocalAuthTables()
 	return g.inForce(t), current
 }
 
 // currentTables returns the tables with every change acknowledged so far. It may need a quorum. For the
 // exception, see orOwnCopy.
 func (g *Guard) currentTables(ctx context.Context) (t tables, err error) {
-	switch {
-	case UsesOwnCopy(ctx):
+	if UsesOwnCopy(ctx) {
 		t, _ = g.localTables()
-	case g.config.V3Users == nil:
-		t.v2, err = g.config.Users.Auth(ctx)
-	default:
-		t.v2, t.v3, err = g.config.V3Users.AuthTables(ctx)
+	} else {
+		t.v2, t.v3, err = g.config.Users.AuthTables(ctx)
 	}
 	if err != nil {
 		return t, err
@@ -69,9 +62,9 @@ func (g *Guard) currentTables(ctx context.Context) (t tables, err error) {
 }
 
 // onlyV2 is the reverse of onlyV3.
-func (t tables) onlyV2() bool { return t.v2.Enabled && t.v3 != nil && !t.v3.Enabled }
+func (t tables) onlyV2() bool { return t.v2.Enabled && !t.v3.Enabled }
 
-func (t tables) unified() bool { return t.v3 != nil && t.v3.Unified }
+func (t tables) unified() bool { return t.v3.Unified }
 
 // v3GuardsV2 reports whether v3's users and roles decide about v2's keys.
 func (g *Guard) v3GuardsV2(t tables) bool { return t.onlyV3() && t.unified() && !g.Unprotected(V2) }
@@ -117,12 +110,9 @@ func (g *Guard) V2KeysLocked() bool {
 // ReportLoneAuth logs what becomes of the keys of one API while only the other has auth enabled: now,
 // and whenever that begins, until stop is called.
 func (g *Guard) ReportLoneAuth() (stop func()) {
-	if g.config.V3Users == nil {
-		return func() {}
-	}
 	var reported atomic.Value
 	report := func() {
-		v2, v3, _ := g.config.V3Users.LocalAuthTables()
+		v2, v3, _ := g.config.Users.LocalAuthTables()
 		api := loneauth.Without(v2.Enabled, v3.Enabled)
 		switch state := fmt.Sprint(api, v3.Unified); {
 		case reported.Swap(state) == state || api == "":
@@ -135,7 +125,7 @@ func (g *Guard) ReportLoneAuth() (stop func()) {
 			g.config.Logger.Info().Str("api", api).Msg(KeysLocked(api))
 		}
 	}
-	stop = g.config.V3Users.OnAuthChange(report)
+	stop = g.config.Users.OnAuthChange(report)
 	report()
 	return stop
 }

@@ -41,14 +41,14 @@ type Grant struct {
 	fromV3 bool // it stands for ranges, so v2's allowances for a trailing slash and for a POST do not apply
 
 	caller *Caller // nil if the keys are refused
-	tables tables
+	tables tables  // empty without a caller
 }
 
 // V3 returns what the caller of a v2 route may do with v3's keys. That is nothing unless the cluster is unified.
 // With auth in both APIs, a user of v2 is nobody in v3.
 func (g Grant) V3() v3auth.Grant {
 	switch c, t := g.caller, g.tables; {
-	case !t.unified():
+	case c == nil || !t.unified():
 		return v3auth.Grant{}
 	case t.v3.Enabled:
 		return c.v3.rightsUnder(t.v3).Grant

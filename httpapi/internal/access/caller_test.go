@@ -36,3 +36,10 @@ func FuzzAuthHeader(f *testing.F) {
 		}
 	})
 }
+
+// While v2's keys are locked, DNS and the metrics of services get the zero Grant, which has no tables.
+func TestZeroGrantOpensNoKeyOfV3(t *testing.T) {
+	if (Grant{}).V3().Reads([]byte("a"), nil) {
+		t.Error("it may read")
+	}
+}

@@ -47,7 +47,7 @@ func (g *Guard) guestGrant(t *v3auth.Table) (_ auth.Grant, some bool) {
 // ReportGuests warns if a cluster with a cluster key serves clients without credentials: now, as after a restore,
 // and whenever that begins, until stop is called.
 func (g *Guard) ReportGuests() (stop func()) {
-	if !g.config.ClusterKey || g.config.V3Users == nil {
+	if !g.config.ClusterKey {
 		return func() {}
 	}
 	var wasOpen atomic.Bool
@@ -61,7 +61,7 @@ func (g *Guard) ReportGuests() (stop func()) {
 			g.config.Logger.Warn().Msg("v2's role guest opens keys to clients without credentials")
 		}
 	}
-	stop = g.config.V3Users.OnAuthChange(report)
+	stop = g.config.Users.OnAuthChange(report)
 	report()
 	return stop
 }

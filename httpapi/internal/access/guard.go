@@ -20,14 +20,9 @@ import (
 	"github.com/witan-kv/witan/internal/v3auth"
 )
 
-// Users is the cluster's table of users and roles; see httpapi.Users.
+// Users has the cluster's users and roles of both APIs. *cluster.Node implements it, and explains the methods.
+// Both tables exist at every cluster version: v3's is empty until the cluster has that API.
 type Users interface {
-	Auth(ctx context.Context) (*auth.Table, error)
-	LocalAuth() (t *auth.Table, current bool)
-}
-
-// V3Users is the table of the v3 API, and the tables of both APIs at one moment. *cluster.Node implements it.
-type V3Users interface {
 	v3auth.Users
 	AuthTables(ctx context.Context) (v2 *auth.Table, v3 *v3auth.Table, err error)
 	LocalAuthTables() (v2 *auth.Table, v3 *v3auth.Table, current bool)
@@ -44,8 +39,7 @@ type Config struct {
 	Audit     *audit.Log      // nil turns auditing off
 	ClusterID []string        // the value of X-Etcd-Cluster-Id
 
-	Quorum      Quorum        // nil if the member gives no backup without one
-	V3Users     V3Users       // nil if the member has no v3 API
+	Quorum      Quorum
 	Tokens      *token.Signer // of v3's users
 	Unprotected string        // V2, V3 or ""; see httpapi.Config.UnprotectedAPI
 	ClusterKey  bool          // the member has a cluster key
@@ -68,14 +62,8 @@ func New(c Config) *Guard {
 	return g
 }
 
-// V3Users returns Config.V3Users, which is not nil in a unified cluster.
-func (g *Guard) V3Users() V3Users { return g.config.V3Users }
+// Users returns Config.Users.
+func (g *Guard) Users() Users { return g.config.Users }
 
-// OnChange calls f after each change of users or roles, until stop is called. f must not block. It
-// is never called on a member without V3Users.
-func (g *Guard) OnChange(f func()) (stop func()) {
-	if g.config.V3Users == nil {
-		return func() {}
-	}
-	return g.config.V3Users.OnAuthChange(f)
-}
+// OnChange calls f after each change of users or roles, until stop is called. f must not block.
+func (g *Guard) OnChange(f func()) (stop func()) { return g.config.Users.OnAuthChange(f) }

@@ -22,7 +22,7 @@ type Quorum interface {
 
 // BackupContext returns the context for a request of a backup, once the member has reached a quorum or is cut off.
 func (g *Guard) BackupContext(ctx context.Context) (context.Context, error) {
-	return g.orOwnCopy(ctx, func(ctx context.Context) error { return g.config.Quorum.Healthy(ctx) })
+	return g.orOwnCopy(ctx, g.config.Quorum.Healthy)
 }
 
 // Fail responds with an error of BackupContext.
@@ -34,9 +34,6 @@ func (g *Guard) Fail(w http.ResponseWriter, r *http.Request, err error) {
 // orOwnCopy calls await, which needs a quorum, and gives up as soon as the member is cut off. Under the context
 // that it then returns, callers are judged by the member's own tables.
 func (g *Guard) orOwnCopy(ctx context.Context, await func(context.Context) error) (context.Context, error) {
-	if g.config.Quorum == nil {
-		return ctx, nil
-	}
 	cutOff := g.config.Quorum.CutOff()
 	if !isClosed(cutOff) {
 		attempt, cancel := context.WithCancel(ctx)
@@ -59,7 +56,7 @@ func (g *Guard) orOwnCopy(ctx context.Context, await func(context.Context) error
 func UsesOwnCopy(ctx context.Context) bool { return ctx.Value(ownCopyKey{}) == true }
 
 // CutOff reports whether the member is cut off from its quorum now.
-func (g *Guard) CutOff() bool { return g.config.Quorum != nil && isClosed(g.config.Quorum.CutOff()) }
+func (g *Guard) CutOff() bool { return isClosed(g.config.Quorum.CutOff()) }
 
 // LoginContext returns the context for a login to the v3 API. Root may log in at a member that is cut off, since
 // etcd's clients ask for a snapshot only with a token. That token is void wherever the password has changed meanwhile.

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,7 +8,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
@@ -128,13 +126,6 @@ func (s *Server) changeAuth(r *http.Request, cmd *auth.Command) (before, after *
 	return before, after, err
 }
 
-// conditionalUsers is a Backend that commits a change only to the users, of both APIs, that allow has seen.
-type conditionalUsers interface {
-	ChangeAuthIf(ctx context.Context, cmd *auth.Command, allow func() error) (before, after *auth.Table, err error)
-}
-
-var _ conditionalUsers = (*cluster.Node)(nil)
-
 // commitAuth applies cmd if the caller is still root. Auth may have been enabled while it waited, and a
 // change that was let in before must not make its sender root after that.
 func (s *Server) commitAuth(r *http.Request, cmd *auth.Command) (before, after *auth.Table, err error) {
@@ -142,11 +133,7 @@ func (s *Server) commitAuth(r *http.Request, cmd *auth.Command) (before, after *
 		return s.commitInV3(r, cmd)
 	}
 	cmd = unified.MarkAutomatic(*cmd)
-	users, ok := s.backend.(conditionalUsers)
-	if !ok {
-		return s.backend.ChangeAuth(r.Context(), cmd)
-	}
-	return users.ChangeAuthIf(r.Context(), cmd, func() error {
+	return s.backend.ChangeAuthIf(r.Context(), cmd, func() error {
 		if err := s.config.Guard.CheckRoot(r); err != nil || cmd.Op != auth.OpEnable {
 			return err
 		}

@@ -32,7 +32,7 @@ func (s *Server) usersOf(r *http.Request) (*auth.Table, error) {
 	if !s.actsOnV3(r) {
 		return s.backend.Auth(r.Context())
 	}
-	table, err := s.config.Guard.V3Users().FlatAuth(r.Context())
+	table, err := s.config.Guard.Users().FlatAuth(r.Context())
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +42,7 @@ func (s *Server) usersOf(r *http.Request) (*auth.Table, error) {
 // commitInV3 is commitAuth for v3's table. After its first command a change goes on to its end, even if the client
 // leaves, or has just replaced its own password.
 func (s *Server) commitInV3(r *http.Request, cmd *auth.Command) (before, after *auth.Table, err error) {
-	users := s.config.Guard.V3Users()
+	users := s.config.Guard.Users()
 	table, err := users.FlatAuth(r.Context())
 	if err != nil {
 		return nil, nil, err

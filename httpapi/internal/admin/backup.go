@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/backupslot"
@@ -23,13 +22,6 @@ const backupType = "application/zstd"
 
 // BackupPath is the route of backups.
 const BackupPath = "/v2/backup"
-
-// survivor is a Backend that gives a backup without a quorum. *cluster.Node implements it.
-type survivor interface {
-	OpenLocalBackup() (*store.Backup, error)
-}
-
-var _ survivor = (*cluster.Node)(nil)
 
 // Backups returns the handler of BackupPath alone, for a member that has not started.
 func Backups(b Backend, c Config) http.HandlerFunc {
@@ -64,11 +56,10 @@ func AwaitQuorum(guard *access.Guard, next http.Handler) http.Handler {
 
 // openBackup pins a backup. If that is the copy of a member without a quorum, it tells the log and the client.
 func (s *Server) openBackup(h http.Header, r *http.Request) (*store.Backup, error) {
-	member, ok := s.backend.(survivor)
-	if !ok || !access.UsesOwnCopy(r.Context()) {
+	if !access.UsesOwnCopy(r.Context()) {
 		return s.backend.OpenBackup(r.Context())
 	}
-	b, err := member.OpenLocalBackup()
+	b, err := s.backend.OpenLocalBackup()
 	if err == nil {
 		s.config.Logger.Warn().Uint64("index", b.Info().Index).Int64("revision", b.Info().Revision).Str("client", r.RemoteAddr).
 			Msg("this member has no quorum, and serves a backup of its own copy")

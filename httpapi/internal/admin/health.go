@@ -50,7 +50,7 @@ func (s *Server) handleHealth(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	// The removal may need this member's vote, so a probe that could restart the member passes.
-	if s.leaving() && query.Get("serializable") != "true" && !probe.FromKubelet(r) {
+	if s.backend.Leaving() && query.Get("serializable") != "true" && !probe.FromKubelet(r) {
 		http.Error(w, `{"health":"false","reason":"`+beingRemoved+`"}`, http.StatusServiceUnavailable)
 		return
 	}
@@ -66,17 +66,10 @@ func (s *Server) handleHealth(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, healthyBody)
 }
 
-// v3Member is a Backend that may have v3 keys.
-type v3Member interface {
-	Flat() (v3kv.Space, error)
-}
-
 // v3 returns the v3 key space, or nil if the member does not serve it.
 func (s *Server) v3() v3kv.Space {
-	if member, ok := s.backend.(v3Member); ok {
-		if space, err := member.Flat(); err == nil {
-			return space
-		}
+	if space, err := s.backend.Flat(); err == nil {
+		return space
 	}
 	return nil
 }

@@ -49,15 +49,9 @@ func (s *Server) handleReady(w http.ResponseWriter, r *http.Request) {
 		disk:       probe.Unless(!s.backend.ReadOnly(), lowDisk),
 		corruption: probe.Unless(s.alarm(nil) != pb.AlarmType_CORRUPT.String(), "alarm activated: CORRUPT"),
 		learner:    probe.Unless(!s.isLearner() && !s.awaitsVote(r), "not supported for learner"),
-		leaving:    s.leaving(),
+		leaving:    s.backend.Leaving(),
 	}
 	c.serve(w, r)
-}
-
-// leaving reports whether the member refuses writes because its removal has begun.
-func (s *Server) leaving() bool {
-	member, ok := s.backend.(interface{ Leaving() bool })
-	return ok && member.Leaving()
 }
 
 func (s *Server) isLearner() bool {

@@ -15,26 +15,51 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/backupslot"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/password"
+	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/store"
 )
 
-// Backend is the part of httpapi.Backend that has no keys.
+// Backend is the part of httpapi.Backend that these routes need.
 type Backend interface {
 	access.Users
-	ChangeAuth(ctx context.Context, cmd *auth.Command) (before, after *auth.Table, err error)
+	// Auth returns v2's table with every acknowledged change.
+	Auth(ctx context.Context) (*auth.Table, error)
+	// LocalAuth returns this member's table of v2 without blocking, and whether it is known to be current.
+	LocalAuth() (t *auth.Table, current bool)
+	// ChangeAuthIf changes v2's table on all members, if allow accepts the very tables, of both APIs, that the
+	// change meets. A rejection is an *auth.Error.
+	ChangeAuthIf(ctx context.Context, cmd *auth.Command, allow func() error) (before, after *auth.Table, err error)
 
+	// Members returns the desired membership, by ascending id. A member is listed from the moment
+	// its addition is committed until its removal has reached every group.
 	Members() []cluster.Member
+	// Leader returns the member that leads the cluster, if one is known.
 	Leader() (cluster.Member, bool)
+	// AddMember adds a member that has not started yet.
 	AddMember(ctx context.Context, peerURLs cluster.PeerURLs) (cluster.Member, error)
+	// RemoveMember removes a member permanently.
 	RemoveMember(ctx context.Context, id uint64) error
+	// UpdateMember changes the peer URLs of a member.
 	UpdateMember(ctx context.Context, id uint64, peerURLs cluster.PeerURLs) error
 
+	// OpenBackup pins the current state of the cluster for a backup. The caller closes the result.
 	OpenBackup(ctx context.Context) (*store.Backup, error)
+	// OpenLocalBackup is OpenBackup for this member's own copy, which needs no quorum.
+	OpenLocalBackup() (*store.Backup, error)
 
+	// Flat returns the v3 key space. Its error says why the member has none yet.
+	Flat() (v3kv.Space, error)
+
+	// Status reports on this member.
 	Status() cluster.Status
+	// Healthy returns nil if a quorum read succeeds.
 	Healthy(ctx context.Context) error
+	// CaughtUp reports whether the member has caught up with its cluster since it started.
 	CaughtUp() bool
+	// ReadOnly reports whether writes are rejected because the disk is nearly full.
 	ReadOnly() bool
+	// Leaving reports whether writes are rejected because the member's removal has begun.
+	Leaving() bool
 }
 
 // Config configures a Server. All fields are required.

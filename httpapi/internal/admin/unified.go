@@ -9,7 +9,6 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc/status"
 
-	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/internal/access"
@@ -26,14 +25,6 @@ import (
 // maxServiceKeys is how many v3 keys below /services/ a preview names.
 const maxServiceKeys = 1000
 
-// bothAPIs is a Backend that has the v3 API too.
-type bothAPIs interface {
-	access.V3Users
-	v3Member
-}
-
-var _ bothAPIs = (*cluster.Node)(nil)
-
 var errCannotUnify = &auth.Error{Kind: auth.Conflict, Text: status.Convert(v3auth.ErrCannotUnify).Message()}
 
 // unifiedJSON is the setting, and what depends on it: all but Unified is the same whether it is on or off.
@@ -47,11 +38,7 @@ type unifiedJSON struct {
 }
 
 func (s *Server) showUnified(w http.ResponseWriter, r *http.Request) error {
-	member, ok := s.backend.(bothAPIs)
-	if !ok {
-		return errCannotUnify
-	}
-	v2, v3, err := member.AuthTables(r.Context())
+	v2, v3, err := s.backend.AuthTables(r.Context())
 	if err != nil {
 		return err
 	}
@@ -69,7 +56,7 @@ func (s *Server) showUnified(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 	body.Users, body.Roles = append([]unified.Gain{}, body.Users...), append([]unified.Gain{}, body.Roles...)
-	if space, noSpace := member.Flat(); noSpace == nil {
+	if space, noSpace := s.backend.Flat(); noSpace == nil {
 		if err := body.addServiceKeys(r.Context(), space); err != nil {
 			return err
 		}
@@ -93,14 +80,10 @@ func (s *Server) setUnified(op v3auth.Op) authHandler {
 	return func(_ http.ResponseWriter, r *http.Request) error {
 		change := &audit.Change{Op: string(op)}
 		access.RecordOf(r.Context()).SetChange(change)
-		member, ok := s.backend.(bothAPIs)
-		if !ok {
+		if _, err := s.backend.Flat(); err != nil {
 			return errCannotUnify
 		}
-		if _, err := member.Flat(); err != nil {
-			return errCannotUnify
-		}
-		after, err := member.ChangeFlatAuth(r.Context(), &v3auth.Command{Op: op}, func(*v3auth.Table) error { return s.config.Guard.CheckRoot(r) })
+		after, err := s.backend.ChangeFlatAuth(r.Context(), &v3auth.Command{Op: op}, func(*v3auth.Table) error { return s.config.Guard.CheckRoot(r) })
 		if after != nil {
 			s.logAuthChange(r, change)
 		}

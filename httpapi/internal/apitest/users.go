@@ -22,10 +22,10 @@ func Basic(credentials string) string {
 }
 
 // ChangeAuth applies commands to v2's users and roles, or fails the test.
-func ChangeAuth(tb testing.TB, b httpapi.Users, commands ...auth.Command) {
+func ChangeAuth(tb testing.TB, b httpapi.Backend, commands ...auth.Command) {
 	tb.Helper()
 	for _, c := range commands {
-		if _, _, err := b.ChangeAuth(tb.Context(), &c); err != nil {
+		if _, _, err := b.ChangeAuthIf(tb.Context(), &c, nil); err != nil {
 			tb.Fatal(err)
 		}
 	}
@@ -33,7 +33,7 @@ func ChangeAuth(tb testing.TB, b httpapi.Users, commands ...auth.Command) {
 
 // AddUser adds a user with the password "pw" and a role of the same name. Patterns
 // are separated by spaces.
-func AddUser(tb testing.TB, b httpapi.Users, name, read, write string) {
+func AddUser(tb testing.TB, b httpapi.Backend, name, read, write string) {
 	tb.Helper()
 	hash, err := bcrypt.GenerateFromPassword([]byte("pw"), bcrypt.MinCost)
 	if err != nil {
@@ -46,7 +46,7 @@ func AddUser(tb testing.TB, b httpapi.Users, name, read, write string) {
 }
 
 // EnableAuth adds root and enables auth. Guests may read /pub/* and the key /dir.
-func EnableAuth(tb testing.TB, b httpapi.Users) {
+func EnableAuth(tb testing.TB, b httpapi.Backend) {
 	tb.Helper()
 	AddUser(tb, b, auth.Root, "", "")
 	ChangeAuth(tb, b, auth.Command{Op: auth.OpEnable, Grant: auth.Permissions{Read: []string{"/pub/*", "/dir"}}})

@@ -39,15 +39,11 @@ const (
 type Backend interface {
 	Members() []cluster.Member
 	Status() cluster.Status
-}
 
-// peers is the part of *cluster.Node that exchanges responses with other members.
-type peers interface {
+	// These exchange responses with other members.
 	ServeReports(report func(context.Context) []byte)
 	FetchReport(ctx context.Context, member uint64) ([]byte, error)
 }
-
-var _ peers = (*cluster.Node)(nil)
 
 // Config configures a Server. All fields are required.
 type Config struct {
@@ -88,12 +84,10 @@ func (s *Server) Handlers() route.Handlers { return route.Handlers{"/v2/cluster"
 
 // ServePeers begins to serve the other members. Config.Local must work from now on.
 func (s *Server) ServePeers() {
-	if p, ok := s.backend.(peers); ok {
-		p.ServeReports(func(ctx context.Context) []byte {
-			responses, _ := s.own.get(ctx) // it fails only if the other member has gone
-			return responses
-		})
-	}
+	s.backend.ServeReports(func(ctx context.Context) []byte {
+		responses, _ := s.own.get(ctx) // it fails only if the other member has gone
+		return responses
+	})
 }
 
 func (s *Server) handleCluster(w http.ResponseWriter, r *http.Request) {
@@ -154,10 +148,9 @@ func (s *Server) fetchText(ctx context.Context, id string) ([]byte, error) {
 		defer cancel()
 		return s.own.get(ctx)
 	}
-	p, ok := s.backend.(peers)
 	member, err := strconv.ParseUint(id, 16, 64)
-	if !ok || err != nil {
-		return nil, errors.New("this server cannot ask other members")
+	if err != nil {
+		return nil, err
 	}
-	return p.FetchReport(ctx, member)
+	return s.backend.FetchReport(ctx, member)
 }

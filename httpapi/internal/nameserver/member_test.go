@@ -24,7 +24,7 @@ func TestMemberReadsWhatHasChanged(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		node := clustertest.Start(t, clustertest.Options{Members: 1, Groups: groups}).Nodes[0]
-		space, guard := apitest.AwaitV3(t, node), access.New(access.Config{Users: node, V3Users: node})
+		space, guard := apitest.AwaitV3(t, node), access.New(access.Config{Users: node})
 		r := rand.New(rand.NewPCG(1, 2))
 		oneOf := func(all ...string) string { return all[r.IntN(len(all))] }
 		write := func() (name string) { // "" if all services may change

@@ -51,7 +51,7 @@ func (o oneMember) RoundTrip(r *http.Request) (*http.Response, error) {
 
 func follow(t *testing.T, c *clustertest.Cluster, i int) *member {
 	m := &member{Node: c.Nodes[i], host: c.Host(i), address: apitest.ServeMember(t, c, i, httpapi.Config{})}
-	guard, strict := access.New(access.Config{Users: m.Node, V3Users: m.Node}), nameserver.Config{Domain: "witan", MaxStale: maxStale}
+	guard, strict := access.New(access.Config{Users: m.Node}), nameserver.Config{Domain: "witan", MaxStale: maxStale}
 	m.dns = nameserver.FollowWithoutPort(t, strict, zerolog.New(&m.log), nameserver.NewMemberSource(services.NewPolicy(m.Node, guard), guard, ""))
 	m.lenient = nameserver.FollowWithoutPort(t, nameserver.Config{Domain: "witan"}, zerolog.Nop(), nameserver.NewMemberSource(services.NewPolicy(m.Node, guard), guard, ""))
 	transport := oneMember{simtest.Transport(t, simtest.NetworkOf(t)), m.address}

@@ -67,10 +67,8 @@ func (f *Follower) Await(ctx context.Context) {
 	defer f.policy.guard.OnChange(f.wake.Wake)()
 	for ctx.Err() == nil {
 		var retry <-chan time.Time
-		if member, ok := f.source.(v3Source); ok {
-			if _, err := member.Flat(); err != nil { // a new cluster becomes unified just before it has the space, and OnChange does not tell
-				retry = time.After(recheckInterval)
-			}
+		if _, err := f.source.Flat(); err != nil { // a new cluster becomes unified just before it has the space, and OnChange does not tell
+			retry = time.After(recheckInterval)
 		}
 		// The rights depend on the guarded API's keys of all services, which the watchers may not cover.
 		if open := allRights(f.policy.guard).excludedAPI(); open == service.V2 || open == service.V3 && f.query.Name != "" {
@@ -134,7 +132,9 @@ func (f *Follower) watch(ctx context.Context, next uint64, revision int64) (uint
 			r.StartRevision = revision + 1
 		}
 		f.v3, err = space.Watch(r)
-		v3kv.Accept(f.v3) // like any error, a large revision makes it read all services
+		if err == nil {
+			f.v3.AcceptLargeRevisions() // like any error, a large revision makes it read all services
+		}
 	}
 	return a.Index, err
 }

@@ -143,13 +143,12 @@ func (c *instanceCall) readsV3() bool {
 
 // inV3 returns the instance that the caller sees at the same key of v3, or nil. It is linearizable.
 func (c *instanceCall) inV3(ctx context.Context) (*service.Instance, error) {
-	member, ok := c.server.source.(v3Source)
-	if !ok || !c.readsV3() {
+	if !c.readsV3() {
 		return nil, nil
 	}
 	var failed error
 	found := collector{api: service.V3}
-	if space, err := member.Flat(); err == nil { // else the cluster is so new that it has no such keys yet
+	if space, err := c.server.source.Flat(); err == nil { // else the cluster is so new that it has no such keys yet
 		if _, err := space.Walk(ctx, &pb.RangeRequest{Key: []byte(c.key.String())}, func(at v3kv.Cursor) bool {
 			failed = found.addV3Key(at, c.name, c.id)
 			return false

@@ -180,7 +180,7 @@ func (p *Policy) stopWatching() {
 // readRoles updates v2Role and v3Role. Only permissions to write count, because DNS and Prometheus are told to read
 // /services/ wherever the instances are. Of several roles, all members name the last. The caller holds mu.
 func (p *Policy) readRoles() {
-	v2, v3, _ := p.guard.V3Users().LocalAuthTables()
+	v2, v3, _ := p.guard.Users().LocalAuthTables()
 	if v2 == p.v2 && v3 == p.v3 {
 		return
 	}

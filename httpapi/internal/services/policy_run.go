@@ -64,7 +64,7 @@ func (p *Policy) mark(ctx context.Context, log zerolog.Logger) {
 	if key == "" {
 		return
 	}
-	if _, err := p.guard.V3Users().ChangeFlatAuth(ctx, &v3auth.Command{Op: v3auth.OpAddRole, Role: service.MarkerRole}, nil); err == nil {
+	if _, err := p.guard.Users().ChangeFlatAuth(ctx, &v3auth.Command{Op: v3auth.OpAddRole, Role: service.MarkerRole}, nil); err == nil {
 		log.Info().Str("role", service.MarkerRole).Str("key", key).Msg("added a v3 role to record that the cluster keeps services in v3")
 	}
 }

@@ -34,6 +34,7 @@ var (
 type Source interface {
 	Get(ctx context.Context, r cluster.Read) (cluster.Answer, error)
 	Watch(ctx context.Context, req watch.Request) (*watch.Watcher, cluster.Answer, error)
+	Flat() (v3kv.Space, error)
 }
 
 // Query selects instances.

@@ -11,7 +11,6 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc/status"
 
-	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/keyrange"
@@ -24,13 +23,6 @@ import (
 
 // v3Root begins the v3 keys of all services.
 const v3Root = service.Dir + "/"
-
-// v3Source is the part of a Source that has v3's keys. Every Source of a unified cluster has it.
-type v3Source interface {
-	Flat() (v3kv.Space, error)
-}
-
-var _ v3Source = (*cluster.Node)(nil)
 
 // v3Prefix returns how the keys of the instances begin.
 func (q Query) v3Prefix() string {
@@ -60,11 +52,10 @@ func (q Query) splitV3(key string) (name, id string, shown bool) {
 // openV3 returns v3's keys, or nil if q has no use for them. With q.Quorum, the member's copy then has every
 // change that was committed before the call.
 func openV3(ctx context.Context, src Source, q Query) (v3kv.Space, error) {
-	member, ok := src.(v3Source)
-	if !ok || len(q.Rights.v3Ranges(v3Root)) == 0 {
+	if len(q.Rights.v3Ranges(v3Root)) == 0 {
 		return nil, nil
 	}
-	space, err := member.Flat()
+	space, err := src.Flat()
 	if err != nil { // a list without v3's instances would pass for the truth
 		return nil, apierror.New(apierror.Unavailable, status.Convert(err).Message()).Retry(time.Second)
 	}

@@ -32,8 +32,6 @@ type Member interface {
 	FetchSample(ctx context.Context, member uint64, d time.Duration) (*sampling.Sample, error)
 }
 
-var _ Member = (*cluster.Node)(nil)
-
 // Config configures a Server. All fields are required.
 type Config struct {
 	Guard    *access.Guard

@@ -32,8 +32,8 @@ func (s authService) Authenticate(ctx context.Context, r *pb.AuthenticateRequest
 	if err != nil {
 		return nil, err
 	}
-	if n, ok := s.member.(node); ok && !known && !access.UsesOwnCopy(ctx) {
-		if _, err := n.CurrentMembers(ctx); err != nil {
+	if !known && !access.UsesOwnCopy(ctx) {
+		if _, err := s.member.CurrentMembers(ctx); err != nil {
 			return nil, err
 		}
 	}

@@ -7,57 +7,23 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/internal/access"
-	"github.com/witan-kv/witan/store"
 )
-
-// node is what the services Cluster and Maintenance need beside Member. *cluster.Node implements it.
-type node interface {
-	Status() cluster.Status
-	EtcdVersion() string
-	MoveLeader(ctx context.Context, target uint64) error
-	OpenBackup(context.Context) (*store.Backup, error)
-	OpenLocalBackup() (*store.Backup, error)
-
-	Members() []cluster.Member
-	CurrentMembers(context.Context) ([]cluster.Member, error)
-	AddMember(context.Context, cluster.PeerURLs) (cluster.Member, error)
-	AddLearner(context.Context, cluster.PeerURLs) (cluster.Member, error)
-	PromoteMember(ctx context.Context, id uint64) error
-	RemoveMember(ctx context.Context, id uint64) error
-	UpdateMember(ctx context.Context, id uint64, urls cluster.PeerURLs) error
-}
-
-var _ node = (*cluster.Node)(nil)
-
-// registerCluster registers the services Cluster and Maintenance.
-func (s *Services) registerCluster(r grpc.ServiceRegistrar) {
-	n, ok := s.member.(node)
-	if !ok {
-		pb.RegisterClusterServer(r, pb.UnimplementedClusterServer{})
-		pb.RegisterMaintenanceServer(r, pb.UnimplementedMaintenanceServer{})
-		return
-	}
-	pb.RegisterClusterServer(r, clusterService{Services: s, node: n})
-	pb.RegisterMaintenanceServer(r, maintenanceService{Services: s, node: n})
-}
 
 // clusterService is etcd's service Cluster. It has the members of /v2/members, and needs no v3 key space.
 type clusterService struct {
 	pb.UnsafeClusterServer
 	*Services
-	node node
 }
 
 func (s clusterService) MemberList(ctx context.Context, r *pb.MemberListRequest) (_ *pb.MemberListResponse, err error) {
-	members := s.node.Members()
+	members := s.member.Members()
 	if r.Linearizable {
-		if members, err = s.node.CurrentMembers(ctx); err != nil {
+		if members, err = s.member.CurrentMembers(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -69,9 +35,9 @@ func (s clusterService) MemberAdd(ctx context.Context, r *pb.MemberAddRequest) (
 	if err != nil {
 		return nil, err
 	}
-	add := s.node.AddMember
+	add := s.member.AddMember
 	if r.IsLearner {
-		add = s.node.AddLearner
+		add = s.member.AddLearner
 	}
 	m, err := add(ctx, urls)
 	if err != nil {
@@ -81,7 +47,7 @@ func (s clusterService) MemberAdd(ctx context.Context, r *pb.MemberAddRequest) (
 }
 
 func (s clusterService) MemberRemove(ctx context.Context, r *pb.MemberRemoveRequest) (*pb.MemberRemoveResponse, error) {
-	if err := s.node.RemoveMember(ctx, r.ID); err != nil {
+	if err := s.member.RemoveMember(ctx, r.ID); err != nil {
 		return nil, s.changeFailed(ctx, "MemberRemove", err)
 	}
 	return &pb.MemberRemoveResponse{Header: s.header(), Members: s.members()}, nil
@@ -92,14 +58,14 @@ func (s clusterService) MemberUpdate(ctx context.Context, r *pb.MemberUpdateRequ
 	if err != nil {
 		return nil, err
 	}
-	if err := s.node.UpdateMember(ctx, r.ID, urls); err != nil {
+	if err := s.member.UpdateMember(ctx, r.ID, urls); err != nil {
 		return nil, s.changeFailed(ctx, "MemberUpdate", err)
 	}
 	return &pb.MemberUpdateResponse{Header: s.header(), Members: s.members()}, nil
 }
 
 func (s clusterService) MemberPromote(ctx context.Context, r *pb.MemberPromoteRequest) (*pb.MemberPromoteResponse, error) {
-	if err := s.node.PromoteMember(ctx, r.ID); err != nil {
+	if err := s.member.PromoteMember(ctx, r.ID); err != nil {
 		return nil, s.changeFailed(ctx, "MemberPromote", err)
 	}
 	return &pb.MemberPromoteResponse{Header: s.header(), Members: s.members()}, nil
@@ -111,13 +77,13 @@ func (s clusterService) header() *pb.ResponseHeader {
 	if space, err := s.member.Flat(); err == nil {
 		h = space.Header()
 	} else {
-		h = treeStatus(s.node.Status()).Header
+		h = treeStatus(s.member.Status()).Header
 	}
 	h.Revision = 0
 	return h
 }
 
-func (s clusterService) members() []*pb.Member { return memberMessages(s.node.Members()...) }
+func (s clusterService) members() []*pb.Member { return memberMessages(s.member.Members()...) }
 
 func memberMessages(members ...cluster.Member) []*pb.Member {
 	out := make([]*pb.Member, len(members))

@@ -25,7 +25,6 @@ const (
 type maintenanceService struct {
 	pb.UnsafeMaintenanceServer
 	*Services
-	node node
 }
 
 // Status needs neither a quorum nor a v3 key space. Its version is etcd 3's even where /version says 2.3.8:
@@ -35,14 +34,14 @@ func (s maintenanceService) Status(context.Context, *pb.StatusRequest) (*pb.Stat
 	if space, err := s.member.Flat(); err == nil {
 		r = space.Status()
 	} else {
-		r = treeStatus(s.node.Status())
+		r = treeStatus(s.member.Status())
 	}
-	if r.Version = s.node.EtcdVersion(); !buildinfo.AtLeast(r.Version, 3, 0) {
+	if r.Version = s.member.EtcdVersion(); !buildinfo.AtLeast(r.Version, 3, 0) {
 		r.Version = buildinfo.V3
 	}
 	r.DbSize, r.DbSizeInUse = max(r.DbSize, leastSize), max(r.DbSizeInUse, leastSize)
 	r.StorageVersion = cluster.VersionsOf(r.Version).Storage
-	r.IsLearner = slices.ContainsFunc(s.node.Members(), func(m cluster.Member) bool { return m.ID == r.Header.MemberId && m.IsLearner })
+	r.IsLearner = slices.ContainsFunc(s.member.Members(), func(m cluster.Member) bool { return m.ID == r.Header.MemberId && m.IsLearner })
 	r.DowngradeInfo = &pb.DowngradeInfo{}
 	if noLeader := rpctypes.ErrNoLeader.Error(); r.Leader == 0 && !slices.Contains(r.Errors, noLeader) {
 		r.Errors = slices.Insert(r.Errors, 0, noLeader)
@@ -108,7 +107,7 @@ func (s maintenanceService) HashKV(ctx context.Context, r *pb.HashKVRequest) (*p
 }
 
 func (s maintenanceService) MoveLeader(ctx context.Context, r *pb.MoveLeaderRequest) (*pb.MoveLeaderResponse, error) {
-	switch err := s.node.MoveLeader(ctx, r.TargetID); {
+	switch err := s.member.MoveLeader(ctx, r.TargetID); {
 	case errors.Is(err, cluster.ErrNotLeader):
 		return nil, rpctypes.ErrGRPCNotLeader
 	case errors.Is(err, cluster.ErrBadTransferee):

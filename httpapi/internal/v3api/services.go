@@ -12,6 +12,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 
+	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/access"
@@ -22,6 +23,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/password"
 	"github.com/witan-kv/witan/internal/sampling"
 	"github.com/witan-kv/witan/internal/v3kv"
+	"github.com/witan-kv/witan/store"
 )
 
 // Member is what the services need of a member. *cluster.Node implements it.
@@ -29,7 +31,22 @@ type Member interface {
 	// Flat returns the v3 key space. Its error says why the member has none yet.
 	Flat() (v3kv.Space, error)
 
-	access.V3Users
+	access.Users
+
+	// The rest is for the services Cluster and Maintenance.
+	Status() cluster.Status
+	EtcdVersion() string
+	MoveLeader(ctx context.Context, target uint64) error
+	OpenBackup(context.Context) (*store.Backup, error)
+	OpenLocalBackup() (*store.Backup, error)
+
+	Members() []cluster.Member
+	CurrentMembers(context.Context) ([]cluster.Member, error)
+	AddMember(context.Context, cluster.PeerURLs) (cluster.Member, error)
+	AddLearner(context.Context, cluster.PeerURLs) (cluster.Member, error)
+	PromoteMember(ctx context.Context, id uint64) error
+	RemoveMember(ctx context.Context, id uint64) error
+	UpdateMember(ctx context.Context, id uint64, urls cluster.PeerURLs) error
 }
 
 // Config configures the services.
@@ -92,6 +109,7 @@ func (s *Services) Register(r grpc.ServiceRegistrar) {
 	v3lockpb.RegisterLockServer(r, lockService{Services: s})
 	v3electionpb.RegisterElectionServer(r, electionService{Services: s})
 
-	s.registerCluster(r)
+	pb.RegisterClusterServer(r, clusterService{Services: s})
+	pb.RegisterMaintenanceServer(r, maintenanceService{Services: s})
 	pb.RegisterAuthServer(r, authService{Services: s})
 }

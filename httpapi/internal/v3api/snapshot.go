@@ -43,7 +43,7 @@ func (s maintenanceService) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenanc
 	}
 	defer b.Close()
 	info := b.Info()
-	out := &snapshotWriter{stream: stream, slot: slot, header: clusterService{Services: s.Services, node: s.node}.header()}
+	out := &snapshotWriter{stream: stream, slot: slot, header: clusterService{Services: s.Services}.header()}
 	out.header.Revision = info.Revision
 	if err = out.writeBackup(ctx, b, s.config.Convert); err == nil {
 		err = out.finish()
@@ -67,9 +67,9 @@ func (s maintenanceService) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenanc
 func (s maintenanceService) openBackup(stream grpc.ServerStream) (*store.Backup, error) {
 	ctx := stream.Context()
 	if !access.UsesOwnCopy(ctx) {
-		return s.node.OpenBackup(ctx)
+		return s.member.OpenBackup(ctx)
 	}
-	b, err := s.node.OpenLocalBackup()
+	b, err := s.member.OpenLocalBackup()
 	if err == nil {
 		s.config.Logger.Warn().Uint64("index", b.Info().Index).Int64("revision", b.Info().Revision).Str("client", clientOf(ctx)).
 			Msg("this member has no quorum, and serves a backup of its own copy")

@@ -14,25 +14,15 @@ import (
 
 	"github.com/witan-kv/witan/internal/timefmt"
 	"github.com/witan-kv/witan/internal/timeindex"
-	"github.com/witan-kv/witan/internal/v3kv"
 )
-
-// times returns the times of the member's revisions. They are no part of v3kv.Space, which a released signature names.
-func (s *Services) times() (v3kv.Times, error) {
-	space, err := s.member.Flat()
-	if times, ok := space.(v3kv.Times); ok || err != nil {
-		return times, err
-	}
-	return nil, status.Error(codes.Unimplemented, "this member keeps no times")
-}
 
 // RevisionAt is [v3kv.Times.RevisionAt] for a caller who may read some key. A time before the history has the code OutOfRange.
 func (s *Services) RevisionAt(ctx context.Context, text string) (revision int64, at time.Time, _ error) {
-	times, err := s.times()
+	space, err := s.member.Flat()
 	if err != nil {
 		return 0, at, err
 	}
-	revision, at, err = times.RevisionAt(ctx, text)
+	revision, at, err = space.RevisionAt(ctx, text)
 	if outside, ok := errors.AsType[*timeindex.RangeError](err); ok && outside.Future {
 		err = status.Error(codes.InvalidArgument, err.Error())
 	} else if ok {
@@ -43,8 +33,8 @@ func (s *Services) RevisionAt(ctx context.Context, text string) (revision int64,
 
 // TimeOf returns when a revision was made, or "" if that cannot be told. The time only adorns a read that has succeeded.
 func (s *Services) TimeOf(revision int64) string {
-	if times, err := s.times(); err == nil {
-		if at, err := times.TimeOf(revision); err == nil && !at.IsZero() {
+	if space, err := s.member.Flat(); err == nil {
+		if at, err := space.TimeOf(revision); err == nil && !at.IsZero() {
 			return timefmt.Format(at, time.UTC)
 		}
 	}

@@ -155,7 +155,7 @@ func (s *watchSet) add(from v3kv.Watches, id int64, r *pb.WatchCreateRequest) (*
 		s.release(w)
 		return nil, err
 	}
-	v3kv.Accept(w.Watcher)
+	w.AcceptLargeRevisions()
 	if w.floor = w.Revision(); r.StartRevision > 0 {
 		w.floor, w.replaying = r.StartRevision-1, r.StartRevision <= w.Revision()
 	}

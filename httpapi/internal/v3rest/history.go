@@ -103,7 +103,7 @@ func (h *history) replay(ctx context.Context, root string, keys keyrange.Range, 
 		return err
 	}
 	defer w.Close()
-	v3kv.Accept(w)
+	w.AcceptLargeRevisions()
 	visitAll := func(events []*mvccpb.Event) error {
 		for _, event := range events {
 			if e := changelist.EditOf(event); (e.Matters() || e.OnlyExpiring()) && undo.Within(e.Key, root) {

@@ -78,7 +78,7 @@ func (t *waiter) follow(ctx context.Context, r *pb.WatchCreateRequest) (err erro
 		return err
 	}
 	defer t.watcher.Close()
-	v3kv.Accept(t.watcher)
+	t.watcher.AcceptLargeRevisions()
 	if t.timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, t.timeout, errTimeout)
