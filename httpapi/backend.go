@@ -38,9 +38,3 @@ type Backend interface {
 	usageapi.Member
 	v3api.Member
 }
-
-// The store's own limits of a key, which Config can only lower.
-const (
-	MaxKeyBytes = store.MaxKeyBytes
-	MaxKeyDepth = store.MaxDepth
-)

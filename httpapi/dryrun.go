@@ -23,7 +23,7 @@ var errNoDryRun = apierror.New(apierror.Invalid,
 // needsDryRunGuard reports whether a request may change something, and has a handler that knows no dry run.
 func needsDryRunGuard(rt *route.Route, method string) bool {
 	switch {
-	case rt.DryRun, rt.Protocol != route.HTTP1, rt == route.NotFound, !rt.Allows(method):
+	case rt.DryRun, rt == route.NotFound, !rt.Allows(method):
 		return false
 	case rt.Call != "": // even a GET can write, through a WebSocket
 		return route.OfCall(rt.Call).Effect != route.Reads

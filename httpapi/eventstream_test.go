@@ -1,14 +1,11 @@
 package httpapi_test
 
 import (
-	"fmt"
-	"net/http"
 	"strings"
 	"testing"
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/gateway"
-	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/simtest"
 )
@@ -20,11 +17,7 @@ func TestEventStreamsAreASCII(t *testing.T) {
 		const repeats = 8000 // for more than one write
 		value, escaped := strings.Repeat("é€😀", repeats), strings.Repeat(`\u00e9\u20ac\ud83d\ude00`, repeats)
 		member := apitest.Serve(t, apitest.V3Node(t), httpapi.Config{})
-		olderMember := apitest.ServeHandler(t, func(w http.ResponseWriter, _ *http.Request) {
-			httpserver.StartEventStream(w)
-			fmt.Fprintf(w, "data: %q\n\n", value)
-		})
-		gateway := apitest.ServeGatewayWith(t, gateway.Config{}, olderMember)
+		gateway := apitest.ServeGatewayWith(t, gateway.Config{}, "http://"+member)
 		for write, stream := range map[string]string{
 			"PUT /v2/keys/a?raw=true":    "/v2/keys/a?wait=true&waitIndex=1&timeout=1s",
 			"PUT /v3/keys/a":             "/v3/keys/a?wait=true&revision=1&timeout=1s",

@@ -12,12 +12,11 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/console"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/httpapi/v3compat"
 )
 
 // This file composes the chain of each route from its row in route.Table.
 
-// router has a chain for each route and method. It does not change once it is built.
+// router has a chain for each route of HTTP/1 and each method. It does not change once it is built.
 type router struct {
 	handlers route.Handlers
 	chains   [][len(methods)]http.Handler // by Route.Index, and position in methods
@@ -26,12 +25,15 @@ type router struct {
 // methods are those that chains tell apart. The last stands for all others.
 var methods = [...]string{http.MethodGet, http.MethodPut, http.MethodPost, http.MethodDelete, http.MethodPatch, http.MethodHead, http.MethodOptions, ""}
 
-// newRouter calls chain for each route and method, with the route's handler or nil. It panics if a
-// handler has no route.
+// newRouter calls chain for each route of HTTP/1 and each method, with the route's handler or nil. It
+// panics if a handler has no route.
 func newRouter(handlers route.Handlers, chain func(rt *route.Route, method string, h http.HandlerFunc) http.Handler) *router {
 	r := &router{handlers: handlers, chains: make([][len(methods)]http.Handler, len(route.Table))}
 	unused := maps.Clone(handlers)
 	for _, rt := range route.Table {
+		if rt.Protocol != route.HTTP1 {
+			continue
+		}
 		delete(unused, rt.Pattern)
 		for i, method := range methods {
 			r.chains[rt.Index][i] = chain(rt, method, handlers[rt.Pattern])
@@ -52,9 +54,8 @@ func (rr *router) chainOf(r *http.Request) http.Handler {
 	return rr.chains[route.Of(r).Index][i]
 }
 
-// ownHandlers returns the handlers that need no cluster. v2 serves the questions of package
-// v3compat, whose calls have passed their own chain by then.
-func (s *Server) ownHandlers(v2 http.Handler) route.Handlers {
+// ownHandlers returns the handlers that need no cluster.
+func (s *Server) ownHandlers() route.Handlers {
 	handlers := route.Handlers{
 		"/livez":            httpserver.Live,
 		route.LiveCheck:     httpserver.Live,
@@ -64,25 +65,17 @@ func (s *Server) ownHandlers(v2 http.Handler) route.Handlers {
 	if !s.config.NoConsole {
 		maps.Copy(handlers, console.Handlers())
 	}
-	for _, rt := range route.Table {
-		if rt.Protocol != route.HTTP1 {
-			handlers[rt.Pattern] = v3compat.Wrap(v2).ServeHTTP
-		}
-	}
 	return handlers
 }
 
 // startedRouter returns the router of a member that has started, for the handlers of its APIs.
 func (s *Server) startedRouter(guard *access.Guard, apis ...route.Handlers) *router {
-	var handlers route.Handlers
-	handlers = s.ownHandlers(s.config.Hosts.Allow(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		handlers[route.Of(r).Pattern](w, r) // v3compat asks only for public routes
-	})))
+	handlers := s.ownHandlers()
 	for _, api := range apis {
 		maps.Copy(handlers, api)
 	}
 	return newRouter(handlers, func(rt *route.Route, method string, h http.HandlerFunc) http.Handler {
-		if h == nil || rt == route.NotFound {
+		if h == nil {
 			rt, h = route.NotFound, http.NotFound
 		}
 		return s.chain(guard, rt, method, h)
@@ -102,7 +95,7 @@ func (s *Server) chain(guard *access.Guard, rt *route.Route, method string, h ht
 		h = httpserver.Allow(strings.Split(rt.Methods, ",")...)(h)
 	}
 	changes := method == http.MethodPut || method == http.MethodPost || method == http.MethodDelete || method == http.MethodPatch && rt.Allows(method)
-	if !rt.Streams && rt.Protocol == route.HTTP1 && changes {
+	if !rt.Streams && changes {
 		h = httpserver.RefuseUnsupported(h)
 	}
 	if needsDryRunGuard(rt, method) {
@@ -115,9 +108,6 @@ func (s *Server) chain(guard *access.Guard, rt *route.Route, method string, h ht
 	h = guard.Audit(auditClass(rt, need), h)
 	if !rt.Exempt {
 		h = s.limiter.Concurrency(h)
-	}
-	if rt.Protocol != route.HTTP1 {
-		return h // the rest is for browsers, and for bodies that end
 	}
 	h = guard.Challenge(h)
 	if method == http.MethodOptions { // on any path (docs/internals/v2-contract.md §4.9)

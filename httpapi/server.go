@@ -35,7 +35,6 @@ import (
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/httpapi/password"
 	"github.com/witan-kv/witan/internal/apierror"
-	"github.com/witan-kv/witan/internal/buildinfo"
 )
 
 const (
@@ -63,13 +62,6 @@ type Config struct {
 	// MemoryLimit is how many bytes of memory the whole process may use, for
 	// the store, raft and clients together. 0 means 1 GiB.
 	MemoryLimit int64
-
-	// Version is the etcd version that /version claims, "major.minor.patch".
-	// Empty means 2.3.8.
-	Version string
-	// BackendVersion replaces Version by that of a Backend which has the method EtcdVersion, as
-	// *cluster.Node does.
-	BackendVersion bool
 
 	// CORS lists the origins whose browsers may read responses; "*" means all. Empty, the
 	// default, means none, as in etcd 2.3 (etcd 3.x allows all).
@@ -107,8 +99,8 @@ type Config struct {
 	// NoConsole turns off the console at /ui/.
 	NoConsole bool
 
-	// MaxKeyBytes and MaxKeyDepth limit the keys that can be written. 0 means the
-	// constants of these names.
+	// MaxKeyBytes and MaxKeyDepth limit the keys that can be written. They can only lower the
+	// store's limits, for which 0 stands.
 	MaxKeyBytes, MaxKeyDepth int
 
 	// Limits and Admission bound what clients may use (docs/limits.md).
@@ -194,7 +186,6 @@ func NewServer(b Backend, c Config) *Server {
 func newServer(c Config) *Server {
 	c.MaxValueBytes = cmp.Or(c.MaxValueBytes, defaultMaxValueBytes)
 	c.MaxBatchBytes = cmp.Or(c.MaxBatchBytes, defaultMaxBatchBytes)
-	c.Version = cmp.Or(c.Version, buildinfo.V2)
 	c.ElectionTimeout = cmp.Or(c.ElectionTimeout, time.Second)
 	if c.Now == nil {
 		c.Now = time.Now
@@ -217,7 +208,7 @@ func newServer(c Config) *Server {
 	s.cancelRequests, s.pauses = cancel, clientconn.WatchPauses(base)
 	handler := c.Observer.Wrap(http.HandlerFunc(s.serveHTTP))
 	c.Admission.WatchKeyBytes = cmp.Or(c.Admission.WatchKeyBytes, int(memory.Limit()-memory.Limit()/4)) // what Take can get
-	s.limiter = admission.New(c.Admission, nil)
+	s.limiter = admission.New(c.Admission)
 	s.bodies.Waiting = s.limiter
 	s.backups = backupslot.New(s.limiter, c.Limits.WriteTimeout)
 	s.longPolls = longpoll.New(longpoll.Config{
@@ -233,7 +224,7 @@ func newServer(c Config) *Server {
 		IdleTimeout:   c.Limits.IdleTimeout,
 		Logger:        s.log,
 	})
-	s.http = httpserver.NewWithHTTP2(handler, base, c.Limits, s.log)
+	s.http = httpserver.New(handler, base, c.Limits, s.log)
 	clientconn.ConfigureServer(s.http)
 	c.Admission.Memory.LimitKeepAlive(s.http)
 	s.grpc = grpcserver.New(grpcserver.Config{
@@ -273,7 +264,7 @@ func (s *Server) Start(b Backend) {
 	})
 	administration := admin.New(b, admin.Config{
 		Logger: s.log, Failures: failures, ClusterID: clusterID, Guard: guard,
-		Passwords: passwords, Version: c.versionOf(b), AuthGuest: c.AuthGuest, ClusterKey: c.ClusterKey, Pprof: c.Pprof, NoConsole: c.NoConsole, Now: c.Now,
+		Passwords: passwords, AuthGuest: c.AuthGuest, ClusterKey: c.ClusterKey, Pprof: c.Pprof, NoConsole: c.NoConsole, Now: c.Now,
 		Backups:      s.backups,
 		ShuttingDown: func() bool { return s.drainer.Draining() || s.closing.Err() != nil },
 	})
@@ -292,14 +283,6 @@ func (s *Server) newGuard(b Backend, clusterID []string, failures *reply.Reporte
 		Users: b, Passwords: passwords, CertUsers: c.CertUsers, CORS: c.CORS, Audit: c.Audit,
 		Tokens: token.New(c.Tokens), Unprotected: c.UnprotectedAPI, Quorum: b, ClusterKey: c.ClusterKey,
 	})
-}
-
-// versionOf returns the source of the version in /version.
-func (c *Config) versionOf(b Backend) func() string {
-	if c.BackendVersion {
-		return b.EtcdVersion
-	}
-	return func() string { return c.Version }
 }
 
 // serveHTTP passes a request to the chain of its route, unless the drainer rejects it.

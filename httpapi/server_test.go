@@ -212,7 +212,7 @@ func TestCORS(t *testing.T) {
 
 // One server can serve several listeners.
 func TestTwoListeners(t *testing.T) {
-	s := httpapi.NewServer(newMember(t), httpapi.Config{Version: "3.4.23"})
+	s := httpapi.NewServer(newMember(t), httpapi.Config{})
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	defer func() { _ = s.Close(context.Background()) }()
@@ -226,7 +226,7 @@ func TestTwoListeners(t *testing.T) {
 				t.Errorf("serve: %v", err)
 			}
 		})
-		if _, body := apitest.Request(t, l.Addr().String(), "GET", "/version", ""); body != `{"etcdserver":"3.4.23","etcdcluster":"3.4.0"}` {
+		if _, body := apitest.Request(t, l.Addr().String(), "GET", "/version", ""); body != `{"etcdserver":"2.3.8","etcdcluster":"2.3.0"}` {
 			t.Errorf("got %s", body)
 		}
 	}

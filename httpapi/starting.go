@@ -22,7 +22,7 @@ func NewStartingServer(c Config) *Server {
 	s := newServer(c)
 	s.grpc.HoldHandshakes(startHold)
 	s.Waiting("the member is about to start")
-	s.router.Store(newRouter(s.ownHandlers(http.HandlerFunc(s.rejectStarting)), func(rt *route.Route, _ string, h http.HandlerFunc) http.Handler {
+	s.router.Store(newRouter(s.ownHandlers(), func(rt *route.Route, _ string, h http.HandlerFunc) http.Handler {
 		switch {
 		case rt.Console && h == nil:
 			return http.NotFoundHandler()
@@ -78,8 +78,6 @@ func (s *Server) rejectStarting(w http.ResponseWriter, r *http.Request) {
 	e := s.notStarted()
 	reply.SetRetryAfter(w.Header(), time.Second)
 	switch rt := route.Of(r); {
-	case rt.Protocol == route.GRPC:
-		reply.Reject(w, r, e)
 	case rt.Starting == route.NotReady:
 		admin.ServeStarting(w, r, e.Cause)
 	case (rt.Waits == route.Parked || rt.Waits == route.OrStreams || rt.Pattern == route.V3Keys) && httpserver.AcceptsEventStream(r):

@@ -36,7 +36,7 @@ const directory = "/v2/keys/_etcd/registry/"
 func startService(t *testing.T, groups int) string {
 	t.Helper()
 	node := clustertest.Start(t, clustertest.Options{Groups: groups}).Nodes[0]
-	s := httpapi.NewServer(node, httpapi.Config{Logger: zerolog.Nop(), MaxValueBytes: 1 << 20, Version: "2.3.8"})
+	s := httpapi.NewServer(node, httpapi.Config{Logger: zerolog.Nop(), MaxValueBytes: 1 << 20})
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -39,12 +39,11 @@ type Limiter struct {
 	backups  atomic.Int64 // backups and snapshots that are being served
 }
 
-// New returns a Limiter. parked returns the number of watches that are still open after their
-// handlers have returned. It is nil if there are none, or if CountParked counts them.
-func New(limits Limits, parked func() int) *Limiter {
+// New returns a Limiter.
+func New(limits Limits) *Limiter {
 	l := &Limiter{
 		limits: limits, inFlight: newInFlight(limits),
-		shares: shares{others: parked, guard: limits.Memory, byConnection: map[string]tally{}, byAddress: map[string]tally{}, grpcByAddress: map[string]int{}},
+		shares: shares{guard: limits.Memory, byConnection: map[string]tally{}, byAddress: map[string]tally{}, grpcByAddress: map[string]int{}},
 		rate:   httprate.NewRateLimiter(limits.Rate, time.Second, httprate.WithResponseHeaders(httprate.ResponseHeaders{})),
 	}
 	if limits.Watches > 0 {

@@ -85,7 +85,7 @@ func TestBusyAddressesLeaveRoomInAFullHeap(t *testing.T) {
 func TestIdleConnectionsLeaveMemoryForTheirCalls(t *testing.T) {
 	for _, heap := range []int{192 << 20, 768 << 20} {
 		guard := withHeap(heap, 0).guard
-		l := New(Limits{Memory: guard}, nil)
+		l := New(Limits{Memory: guard})
 		for ok := true; ok; {
 			_, ok = l.OpenConnection("10.0.0.1:1")
 		}

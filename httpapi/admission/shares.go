@@ -56,10 +56,9 @@ func withReserve(limit int) int { return limit + min(limit/streamFactor, math.Ma
 // shares divides the pools among clients, by the dynamic thresholds with which a switch divides its buffer among ports
 // (Choudhury and Hahne, 1998). Unlike a fixed quota, that gives a lone client most of a pool and needs no setting.
 type shares struct {
-	limit  tally      // as configured; 0 means no bound
-	size   tally      // limit, and for watches and streams the reserve above it
-	others func() int // watches that are counted elsewhere; may be nil
-	guard  *memguard.Guard
+	limit tally // as configured; 0 means no bound
+	size  tally // limit, and for watches and streams the reserve above it
+	guard *memguard.Guard
 
 	mu    sync.Mutex // only guard's lock is taken under it
 	total tally
@@ -83,9 +82,6 @@ func (s *shares) take(remote string, stream tally, c claim) *apierror.Error {
 			continue
 		}
 		limit, free := s.limit[p], size-s.total[p]
-		if pool(p) == watches && s.others != nil {
-			free -= s.others()
-		}
 		reason, who := poolTexts[p].empty, ""
 		switch {
 		case needs[p] > free:

@@ -136,7 +136,7 @@ func Open(c Config) *Gateway {
 	}
 	g.client = &http.Client{Transport: g.transport}
 	g.registerMetrics()
-	g.limiter = admission.New(c.Admission, nil) // a gateway parks no watches
+	g.limiter = admission.New(c.Admission)
 	g.bodies.Waiting = g.limiter
 	g.forwarder = &forwarder{endpoints: g.endpoints, inflight: g.inflight, transport: g.transport, onFailure: g.refreshSoon, log: g.log}
 	g.channels = newChannels(&g.config)
@@ -145,7 +145,7 @@ func Open(c Config) *Gateway {
 	g.closing, g.endWatches = context.WithCancel(context.Background())
 	g.base, g.cancelRequests = context.WithCancel(context.Background())
 	g.pauses = clientconn.WatchPauses(g.base)
-	g.http = httpserver.NewWithHTTP2(c.Observer.Wrap(g.handler()), g.base, c.Limits, g.log)
+	g.http = httpserver.New(c.Observer.Wrap(g.handler()), g.base, c.Limits, g.log)
 	c.Admission.Memory.LimitKeepAlive(g.http)
 	g.grpc = grpcserver.New(grpcserver.Config{
 		HTTP1: g.http, Handler: g.forwardCall, Logger: g.log, Observer: c.Observer, Limiter: g.limiter, Memory: g.bodies.Memory, Limits: c.Limits, BodyGrace: c.BodyGrace,

@@ -112,9 +112,6 @@ func (g *Gateway) forward(w http.ResponseWriter, r *http.Request) {
 		timeout, longest = timeout*wholeCallMiB, min(longest, wholeCallMiB<<20)
 	}
 	w = clientWriter{w, timeout}
-	if httpserver.AcceptsEventStream(r) {
-		w = reply.ASCIIEvents(w) // members up to 0.5.0 send UTF-8
-	}
 	if call {
 		lines := &lineWriter{ResponseWriter: w, share: g.bodies.Memory.Share(), longest: longest}
 		defer lines.close()

@@ -17,11 +17,10 @@ type Conn interface {
 type tlsState interface{ ConnectionState() tls.ConnectionState }
 
 // WithTLSState returns conn, which wraps inner, so that net/http sets Request.TLS
-// if inner is encrypted. A connection that has negotiated h2 is returned as it
-// is: net/http looks for the HTTP/2 preface only where it sees no TLS.
+// if inner is encrypted.
 func WithTLSState(conn Conn, inner net.Conn) net.Conn {
 	state, ok := inner.(tlsState)
-	if !ok || state.ConnectionState().NegotiatedProtocol == "h2" {
+	if !ok {
 		return conn
 	}
 	return &tlsConn{conn, state}

@@ -2,6 +2,6 @@
 // alike towards clients.
 //
 // [New] builds the http.Server with its [Limits]. [Receiver], [Hosts], [CORS], [Allow] and
-// [Drainer] act on a request before its handler. [KeyPath] and [NextParameter] parse paths and
-// parameters. [WriteProbe] responds to health checks.
+// [Drainer] act on a request before its handler. [NextParameter] parses parameters, and
+// [WriteProbe] responds to health checks.
 package httpserver

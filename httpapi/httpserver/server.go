@@ -9,27 +9,16 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
-
-	"github.com/witan-kv/witan/httpapi/v3compat"
 )
 
-// New is NewWithHTTP2 for a handler that knows only HTTP/1. Package v3compat responds to the rest.
-func New(h http.Handler, base context.Context, limits Limits, logger zerolog.Logger) *http.Server { //nolint:revive // base does not govern this call
-	return NewWithHTTP2(v3compat.Wrap(h), base, limits, logger)
-}
-
-// NewWithHTTP2 returns a server that passes all requests to h, with contexts that derive from base. Its
+// New returns a server of HTTP/1 that passes all requests to h, with contexts that derive from base. Its
 // connections must implement Conn; see CountLengths. limits must come from Limits.WithDefaults.
-func NewWithHTTP2(h http.Handler, base context.Context, limits Limits, logger zerolog.Logger) *http.Server { //nolint:revive // as for New
+func New(h http.Handler, base context.Context, limits Limits, logger zerolog.Logger) *http.Server { //nolint:revive // base does not govern this call
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)
-	protocols.SetUnencryptedHTTP2(true) // only for package v3compat, so with small buffers
 	return &http.Server{
 		Handler:   rejectAmbiguousLength(h),
 		Protocols: protocols,
-		HTTP2: &http.HTTP2Config{
-			MaxConcurrentStreams: 4, MaxReadFrameSize: 16 << 10, MaxReceiveBufferPerConnection: 64 << 10, WriteByteTimeout: limits.WriteTimeout,
-		},
 
 		ReadHeaderTimeout: limits.HeaderTimeout,
 		IdleTimeout:       limits.IdleTimeout,

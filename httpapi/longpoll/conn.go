@@ -124,7 +124,6 @@ func (c *conn) busyLocked() bool { return c.watcher != nil || c.suspended != nil
 
 // count counts the connection's watch, or with the sign -1 its end.
 func (c *conn) count(sign int) {
-	c.pool.watches.Add(int64(sign))
 	if sign < 0 {
 		c.sampled.Close()
 		c.sampled = nil

@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -38,7 +39,8 @@ type fixture struct {
 	pool    *longpoll.Pool
 	http    *http.Server
 	address string
-	tls     *tls.Config // of clients, nil for plain HTTP
+	tls     *tls.Config  // of clients, nil for plain HTTP
+	watches atomic.Int64 // as the pool has counted them
 
 	mu    sync.Mutex // held over Apply and Publish
 	st    *store.Store
@@ -84,6 +86,7 @@ func newFixture(t *testing.T, c longpoll.Config, by transport) *fixture {
 	c.MaxStalled = cmp.Or(c.MaxStalled, 1<<30)
 	c.HeaderTimeout = cmp.Or(c.HeaderTimeout, testTimeout)
 	c.IdleTimeout = cmp.Or(c.IdleTimeout, testTimeout)
+	c.Count = func(_ string, sign int) { s.watches.Add(int64(sign)) }
 	s.pool = longpoll.New(c)
 	s.http = &http.Server{Handler: c.Handler, ReadHeaderTimeout: c.HeaderTimeout, IdleTimeout: c.IdleTimeout}
 	l := simtest.Listen(t, simtest.NetworkOf(t))
@@ -123,7 +126,7 @@ func (s *fixture) close(t *testing.T) {
 	if err := s.pool.Close(ctx); err != nil {
 		t.Errorf("close the pool: %v", err)
 	}
-	if n := s.pool.Watches(); n != 0 {
+	if n := s.watches.Load(); n != 0 {
 		t.Errorf("%d watches are still counted", n)
 	}
 	poll.Until(t, "no goroutine is left", func() bool { return !strings.Contains(stacks(), "httpapi/longpoll.(") })

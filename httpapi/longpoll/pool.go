@@ -61,8 +61,7 @@ type Config struct {
 type Pool struct {
 	config  Config
 	handoff *clientconn.Listener
-	closing atomic.Bool  // set under mu
-	watches atomic.Int64 // connections that have a watcher
+	closing atomic.Bool // set under mu
 
 	// running counts the connections and the goroutines that serve them. Except in reserve, Add is
 	// called only on behalf of something already counted, so it cannot race with Wait.
@@ -91,9 +90,6 @@ func New(c Config) *Pool {
 		workers: newWorkers(),
 	}
 }
-
-// Watches returns the number of parked watches.
-func (p *Pool) Watches() int { return int(p.watches.Load()) }
 
 // Listener returns the listener of the connections that the pool hands off to net/http.
 func (p *Pool) Listener() net.Listener { return p.handoff }

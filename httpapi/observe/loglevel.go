@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
 )
 
 // maxLevelBody is the longest body of PUT /config/local/log, in bytes.
@@ -59,12 +60,12 @@ func parseLevel(name string) (zerolog.Level, bool) {
 func (o *Observer) ServeLogLevel(w http.ResponseWriter, r *http.Request) {
 	var asked struct{ Level string }
 	if body := httpserver.ReceivedBody(r); len(body) > maxLevelBody || json.Unmarshal(body, &asked) != nil {
-		httpserver.WriteMessage(w, http.StatusBadRequest, "Invalid json body")
+		reply.Message(w, http.StatusBadRequest, "Invalid json body")
 		return
 	}
 	level, ok := parseLevel(asked.Level)
 	if !ok {
-		httpserver.WriteMessage(w, http.StatusBadRequest, "Invalid log level "+asked.Level)
+		reply.Message(w, http.StatusBadRequest, "Invalid log level "+asked.Level)
 		return
 	}
 	o.level.value.Store(int64(level))

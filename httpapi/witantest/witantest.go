@@ -45,7 +45,7 @@ func Start(t testing.TB) (url string) {
 	}
 	t.Cleanup(func() { _ = listener.Close() })
 	url = "http://" + listener.Addr().String()
-	server := httpapi.NewServer(openNode(t, url), httpapi.Config{Logger: zerolog.Nop(), MemoryLimit: memoryLimit, BackendVersion: true})
+	server := httpapi.NewServer(openNode(t, url), httpapi.Config{Logger: zerolog.Nop(), MemoryLimit: memoryLimit})
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = server.Serve(listener) }) // the test's requests show a failure
 	t.Cleanup(func() {

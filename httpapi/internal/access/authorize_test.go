@@ -25,29 +25,18 @@ func (u fixedUsers) LocalAuthTables() (*auth.Table, *v3auth.Table, bool) {
 	return u.table, new(v3auth.Table), true
 }
 
-// One rejection has the shape of the API that was called.
+// A denial has the error format of the route that was called.
 func TestShapesOfADenial(t *testing.T) {
 	g := New(Config{Users: fixedUsers{table: &auth.Table{Enabled: true}}})
-	for _, tt := range []struct {
-		need       route.Access
-		grpc       bool
-		status     int
-		body, code string
-	}{
-		{route.ByKey, false, 401, `{"errorCode":110,"message":"The request requires user authentication","cause":"Insufficient credentials","index":0}` + "\n", ""},
-		{route.Root, false, 401, `{"message":"Insufficient credentials"}`, ""},
-		{route.ByKey, true, 200, "", "7"},
-		{route.Root, true, 200, "", "7"},
+	for need, body := range map[route.Access]string{
+		route.ByKey: `{"errorCode":110,"message":"The request requires user authentication","cause":"Insufficient credentials","index":0}` + "\n",
+		route.Root:  `{"message":"Insufficient credentials"}`,
 	} {
 		w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, "/a", nil)
 		r.Header.Set("Authorization", "not Basic")
-		if tt.grpc {
-			r.ProtoMajor = 2
-			r.Header.Set("Content-Type", "application/grpc")
-		}
-		g.Authorize(tt.need, http.NotFoundHandler()).ServeHTTP(w, r)
-		if code := w.Header().Get("Grpc-Status"); w.Code != tt.status || w.Body.String() != tt.body || code != tt.code {
-			t.Errorf("%+v: got %d %s, code %q", tt, w.Code, w.Body, code)
+		g.Authorize(need, http.NotFoundHandler()).ServeHTTP(w, r)
+		if w.Code != http.StatusUnauthorized || w.Body.String() != body {
+			t.Errorf("%v: got %d %s", need, w.Code, w.Body)
 		}
 	}
 }

@@ -91,5 +91,5 @@ func (s *Server) alarm(excluded []string) string {
 
 // handleVersion serves /version: the version of etcd that the member claims (docs/internals/v2-contract.md §4.4).
 func (s *Server) handleVersion(w http.ResponseWriter, _ *http.Request) {
-	reply.JSON(w, http.StatusOK, cluster.VersionsOf(s.config.Version()), "")
+	reply.JSON(w, http.StatusOK, cluster.VersionsOf(s.backend.EtcdVersion()), "")
 }

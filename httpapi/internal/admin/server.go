@@ -50,6 +50,8 @@ type Backend interface {
 	// Flat returns the v3 key space. Its error says why the member has none yet.
 	Flat() (v3kv.Space, error)
 
+	// EtcdVersion returns the version of etcd for /version.
+	EtcdVersion() string
 	// Status reports on this member.
 	Status() cluster.Status
 	// Healthy returns nil if a quorum read succeeds.
@@ -78,8 +80,6 @@ type Config struct {
 	NoConsole  bool
 	Now        func() time.Time
 
-	// Version returns the version of etcd for /version.
-	Version func() string
 	// ShuttingDown reports whether clients should move to other members.
 	ShuttingDown func() bool
 }

@@ -24,7 +24,7 @@ func ExpectBody(r *http.Request, size int) {
 	if size <= httpBuffer || r.Method == http.MethodHead {
 		return
 	}
-	if c := bufferedConnOf(httpserver.ConnOf(r)); c != nil && r.ProtoMajor == 1 {
+	if c := bufferedConnOf(httpserver.ConnOf(r)); c != nil {
 		c.expected = size
 	}
 }

@@ -32,7 +32,7 @@ func ProbeWaiters(next http.Handler) http.Handler {
 	})
 }
 
-// ProbeWaiter calls Probe if r, a request of HTTP/1, may wait for a grant.
+// ProbeWaiter calls Probe if r, which is no gRPC call, may wait for a grant.
 func ProbeWaiter(r *http.Request) (stop func()) {
 	if r.Method == http.MethodPost && httpserver.IsWatch(r) && Grants(route.Of(r)) {
 		return Probe(httpserver.ConnOf(r))

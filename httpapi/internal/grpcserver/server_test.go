@@ -26,8 +26,8 @@ func newTestServer(t *testing.T, h Handler) *Server { return newTestServerWithin
 func newTestServerWithin(t *testing.T, memoryLimit int64, h Handler) *Server {
 	limits := httpserver.Limits{}.WithDefaults()
 	s := New(Config{
-		HTTP1: httpserver.NewWithHTTP2(http.NotFoundHandler(), t.Context(), limits, zerolog.Nop()), Handler: h, Observer: observe.New(observe.Config{}),
-		Limiter: admission.New(admission.Limits{}, func() int { return 0 }), Memory: limits.NewBudget(memoryLimit), Limits: limits,
+		HTTP1: httpserver.New(http.NotFoundHandler(), t.Context(), limits, zerolog.Nop()), Handler: h, Observer: observe.New(observe.Config{}),
+		Limiter: admission.New(admission.Limits{}), Memory: limits.NewBudget(memoryLimit), Limits: limits,
 		Pauses: clientconn.WatchPauses(t.Context()),
 	})
 	t.Cleanup(func() { _ = s.Close(context.Background()) })

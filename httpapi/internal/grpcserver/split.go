@@ -28,7 +28,7 @@ func Sniff(nc net.Conn, read []byte) (all []byte, http2 bool) {
 	}
 }
 
-// Split returns a listener for a server of httpserver.NewWithHTTP2. That server's first read from a
+// Split returns a listener for a server of httpserver.New. That server's first read from a
 // connection tells its protocol. If it is HTTP/2, the connection moves to s, and net/http sees its end.
 func (s *Server) Split(l net.Listener) net.Listener { return &splitListener{l, s} }
 

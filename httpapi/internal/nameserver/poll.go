@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/internal/service"
 )
 
 const (
@@ -30,7 +29,7 @@ const (
 )
 
 // pollSource follows /v2/services by long polls, which ask for only the services that have changed. The member
-// sends all if it cannot tell, or is of a release that does not know the parameter.
+// sends all if it cannot tell.
 type pollSource struct {
 	transport      http.RoundTripper
 	user, password string
@@ -89,9 +88,8 @@ func (p *pollSource) Next(ctx context.Context, confirmAfter time.Duration) (Snap
 	} else if id != p.clusterID {
 		return Snapshot{}, errors.New("the members belong to another cluster now")
 	}
-	view, _ := service.SplitView(snapshot.View) // the next poll may reach a member that knows no index in a view
 	p.wait = url.Values{
-		"wait": {"true"}, "waitIndex": {strconv.FormatUint(snapshot.Index+1, 10)}, "view": {view}, "timeout": {timeout.String()},
+		"wait": {"true"}, "waitIndex": {strconv.FormatUint(snapshot.Index+1, 10)}, "view": {snapshot.View}, "timeout": {timeout.String()},
 		"partial": {strconv.FormatBool(time.Since(p.wholeAt) < wholeInterval)},
 	}
 	return snapshot, nil
@@ -101,11 +99,8 @@ func (p *pollSource) Next(ctx context.Context, confirmAfter time.Duration) (Snap
 func (p *pollSource) errorOf(resp *http.Response) error {
 	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxErrorBytes)) // the status alone will do
 	response := fmt.Sprintf("a member answered %s: %s", resp.Status, strings.TrimSpace(string(body)))
-	switch resp.StatusCode {
-	case http.StatusUnauthorized, http.StatusForbidden:
+	if resp.StatusCode == http.StatusUnauthorized || resp.StatusCode == http.StatusForbidden {
 		return rejectedUser(p.user, "cannot sign in or may read no service; "+response)
-	case http.StatusNotFound:
-		return fmt.Errorf("a member has no %s; upgrade all members", route.Services)
 	}
 	return fmt.Errorf("%s: %s", route.Services, response)
 }

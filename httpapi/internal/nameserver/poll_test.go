@@ -15,7 +15,7 @@ type roundTripper func(*http.Request) *http.Response
 func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r), nil }
 
 func TestPollWaitsOnlyAfterAListing(t *testing.T) {
-	const listing, waiting = `{"index":7,"view":"v-7"}`, "partial=true&timeout=30s&view=v&wait=true&waitIndex=8"
+	const listing, waiting = `{"index":7,"view":"v-7"}`, "partial=true&timeout=30s&view=v-7&wait=true&waitIndex=8"
 	steps := []struct {
 		query            string
 		status           int
@@ -24,7 +24,7 @@ func TestPollWaitsOnlyAfterAListing(t *testing.T) {
 	}{
 		{"", http.StatusOK, listing, false, false},
 		{waiting, http.StatusServiceUnavailable, "", true, false},
-		{"timeout=0&view=v&wait=true&waitIndex=8", http.StatusNotFound, "", true, false},
+		{"timeout=0&view=v-7&wait=true&waitIndex=8", http.StatusNotFound, "", true, false},
 		{"", http.StatusOK, listing, false, false},
 		{waiting, http.StatusOK, listing[:9], true, false},
 		{"", http.StatusUnauthorized, "", true, true},

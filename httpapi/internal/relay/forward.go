@@ -35,12 +35,12 @@ const (
 
 // serveOther passes a request of HTTP/2 to the server of HTTP/1.1.
 func (rl *Relay) serveOther(w http.ResponseWriter, r *http.Request) {
-	defer clientconn.ProbeWaiter(asHTTP1(r))() // its server sees only a pipe
+	defer clientconn.ProbeWaiter(r)() // its server sees only a pipe
 	var body io.ReadCloser
 	if r.ContentLength != 0 {
 		share := rl.uploads.Share(rl.config.Memory)
 		if !reserveBody(r, &share) {
-			reply.Reject(w, asHTTP1(r), apierror.New(apierror.Unavailable, budget.ErrExhausted.Error()).Retry(reply.MemoryRetry))
+			reply.Reject(w, r, apierror.New(apierror.Unavailable, budget.ErrExhausted.Error()).Retry(reply.MemoryRetry))
 			return
 		}
 		body = closingBody{r.Body, sync.OnceFunc(share.Close)}
@@ -64,17 +64,10 @@ func (rl *Relay) serveOther(w http.ResponseWriter, r *http.Request) {
 // reserveBody takes the memory for passing r's body on. A body that may be long queues for it. Otherwise a burst
 // would fill the budget with bodies that all wait for more memory at their server.
 func reserveBody(r *http.Request, share *memqueue.Share) bool {
-	if r.ContentLength > memqueue.Window || r.ContentLength < 0 && !route.Of(asHTTP1(r)).Streams {
+	if r.ContentLength > memqueue.Window || r.ContentLength < 0 && !route.Of(r).Streams {
 		return share.Admit(r.Context(), uncountedBody)
 	}
 	return share.Take(uncountedBody)
-}
-
-// asHTTP1 returns a copy of r that has the route, and so the form of rejections, that it has for its server.
-func asHTTP1(r *http.Request) *http.Request {
-	c := *r
-	c.ProtoMajor = 1
-	return &c
 }
 
 // serveCall passes a call to the server of gRPC.
@@ -151,7 +144,7 @@ var errClientGone = errors.New("the client does not read")
 
 // copyBody sends the body of resp as it comes. The header of a stream goes at once.
 func (rl *Relay) copyBody(w http.ResponseWriter, r *http.Request, resp *http.Response) error {
-	backup := resp.StatusCode == http.StatusOK && (route.OfCall(r.URL.Path).Backup || route.Of(asHTTP1(r)).Backup)
+	backup := resp.StatusCode == http.StatusOK && (route.OfCall(r.URL.Path).Backup || route.Of(r).Backup)
 	if resp.ContentLength < 0 && rl.send(w, r, nil, false) != nil {
 		return errClientGone
 	}

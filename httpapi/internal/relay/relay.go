@@ -34,7 +34,7 @@ const (
 
 // Config configures a Relay. All fields are required.
 type Config struct {
-	// HTTP1 is the server of HTTP/1.1, from httpserver.NewWithHTTP2.
+	// HTTP1 is the server of HTTP/1.1, from httpserver.New.
 	HTTP1 *http.Server
 
 	// Calls gives a pipe, from which read has been read, to the server of gRPC.

@@ -2,7 +2,6 @@ package reply
 
 import (
 	"net/http"
-	"net/url"
 	"strconv"
 	"time"
 
@@ -50,27 +49,18 @@ var shapes = [apierror.Kinds]struct {
 	apierror.Loop:            {http.StatusLoopDetected, apierror.V2RaftInternal, grpcUnavailable},
 }
 
-// Reject responds with e: to a gRPC call with a status, below /v3 in the error format of that API,
-// and otherwise in that of /v2/keys.
+// Reject responds with e: below /v3 in the error format of that API, and otherwise in that of /v2/keys.
 func Reject(w http.ResponseWriter, r *http.Request, e *apierror.Error) {
-	switch rt := route.Of(r); {
-	case rt.V3:
+	if route.Of(r).V3 {
 		V3(e).Write(w)
-		return
-	case rt.Protocol != route.GRPC:
+	} else {
 		V2(e).Write(w)
-		return
 	}
-	h := w.Header()
-	h.Set(HeaderContentType, "application/grpc")
-	h.Set("Grpc-Status", strconv.Itoa(shapes[e.Kind].grpc))
-	h.Set("Grpc-Message", url.PathEscape(e.Cause))
-	w.WriteHeader(http.StatusOK)
 }
 
 // RejectWithMessage is Reject with the error format of Message.
 func RejectWithMessage(w http.ResponseWriter, r *http.Request, e *apierror.Error) {
-	if rt := route.Of(r); rt.V3 || rt.Protocol == route.GRPC {
+	if route.Of(r).V3 {
 		Reject(w, r, e)
 		return
 	}

@@ -50,23 +50,13 @@ func (r router) find(path string) *Route {
 	return r.byPattern[r.tree.Find(search, http.MethodGet, path)]
 }
 
-// Of returns the route of r, whatever its method. It is never nil. For a key it only compares a
-// prefix, so every step of a chain can afford to ask.
+// Of returns the route of r, whatever its method. It is never nil, and never a route of gRPC: see OfCall.
+// For a key it only compares a prefix, so every step of a chain can afford to ask.
 func Of(r *http.Request) *Route {
-	switch {
-	case r.ProtoMajor != 2:
-		if path, _ := routedPath(r); path != Keys {
-			return http1.find(path)
-		}
-		return keys
-	case strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc"):
-		// net/http gets calls only for package v3compat, to which all others are hints and health checks.
-		if rt := OfCall(r.URL.Path); rt.Write == Public && rt.Starting == Rejected {
-			return rt
-		}
-		return otherCall
+	if path, _ := routedPath(r); path != Keys {
+		return http1.find(path)
 	}
-	return otherHTTP2
+	return keys
 }
 
 // OfCall returns the route of a gRPC method, such as "/etcdserverpb.KV/Range". It is never nil.

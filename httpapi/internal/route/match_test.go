@@ -7,27 +7,19 @@ import (
 )
 
 func TestOf(t *testing.T) {
-	const grpcType = "application/grpc+proto"
-	for _, tt := range []struct {
-		major                             int
-		contentType, path, pattern, label string
-		protocol                          Protocol
-	}{
-		{1, "", "/v2/keys/a/../../members", Keys, "/v2/keys", HTTP1},
-		{1, "", "/v2/members/../keys/a", Keys, "/v2/keys", HTTP1},
-		{1, "", "/v2//members/1", "/v2/members/*", "/v2/members", HTTP1},
-		{1, "", "/docs/start.js", "/docs/{file}", "/docs", HTTP1},
-		{1, "", "/openapi.yaml", "/openapi.yaml", Other, HTTP1},
-		{1, "", "/v2/stats/nothing", "", "/v2/stats", HTTP1},
-		{1, "", "/v2/keysfoo", "", Other, HTTP1},
-		{1, grpcType, "/etcdserverpb.Cluster/MemberList", "", Other, HTTP1},
-		{2, grpcType, "/etcdserverpb.Cluster/MemberList", "/etcdserverpb.Cluster/MemberList", "grpc", GRPC},
-		{2, grpcType, "/v2/keys/a", "", "grpc", GRPC},
-		{2, grpcType, "", "", "grpc", GRPC},
-		{2, "", "/v2/keys/a", "", Other, HTTP2},
+	for _, tt := range []struct{ path, pattern, label string }{
+		{"/v2/keys/a/../../members", Keys, "/v2/keys"},
+		{"/v2/members/../keys/a", Keys, "/v2/keys"},
+		{"/v2//members/1", "/v2/members/*", "/v2/members"},
+		{"/docs/start.js", "/docs/{file}", "/docs"},
+		{"/openapi.yaml", "/openapi.yaml", Other},
+		{"/v2/stats/nothing", "", "/v2/stats"},
+		{"/v2/keysfoo", "", Other},
+		{"/etcdserverpb.Cluster/MemberList", "", Other},
+		{"*", "", Other},
 	} {
-		r := &http.Request{ProtoMajor: tt.major, URL: &url.URL{Path: tt.path}, Header: http.Header{"Content-Type": {tt.contentType}}}
-		if rt := Of(r); rt.Pattern != tt.pattern || rt.Protocol != tt.protocol || LabelOf(r) != tt.label {
+		r := &http.Request{URL: &url.URL{Path: tt.path}}
+		if rt := Of(r); rt.Pattern != tt.pattern || rt.Protocol != HTTP1 || LabelOf(r) != tt.label {
 			t.Errorf("%+v: got %+v, label %q", tt, rt, LabelOf(r))
 		}
 	}

@@ -89,14 +89,13 @@ func (rt *Route) Allows(method string) bool {
 	return rt.Methods == "" || slices.Contains(listed, method) || method == http.MethodHead && slices.Contains(listed, http.MethodGet)
 }
 
-// Protocol is how a request is framed. It also decides the shape of a rejection.
+// Protocol is how a request is framed.
 type Protocol uint8
 
 // The protocols of the client port.
 const (
 	HTTP1 Protocol = iota
 	GRPC
-	HTTP2 // other than gRPC
 )
 
 // Access is the class of callers that may use a route while auth is enabled.

@@ -151,15 +151,13 @@ var Table = numbered(slices.Concat([]*Route{
 	{Protocol: GRPC, Pattern: "/grpc.health.v1.Health/Watch", Read: Public, Write: Public, Label: "grpc", Starting: Served, Waits: Always, StreamsResponses: true},
 	otherCall,
 
-	otherHTTP2,
 	NotFound,
 }, useRoutes(), v3Routes()))
 
 // The routes of requests that match no other.
 var (
-	NotFound   = &Route{Read: Public, Write: Public}
-	otherCall  = &Route{Protocol: GRPC, Read: Public, Write: Public, Label: "grpc", Streams: true, Exempt: true, Starting: Served}
-	otherHTTP2 = &Route{Protocol: HTTP2, Read: Public, Write: Public, Streams: true, Exempt: true, Starting: Served}
+	NotFound  = &Route{Read: Public, Write: Public}
+	otherCall = &Route{Protocol: GRPC, Read: Public, Write: Public, Label: "grpc", Streams: true, Exempt: true, Starting: Served}
 )
 
 // method returns the row of a gRPC method.

@@ -185,7 +185,7 @@ func (s *Server) sendList(w http.ResponseWriter, r *http.Request, req request, f
 }
 
 func writeList(w http.ResponseWriter, r *http.Request, req request, l list) {
-	if req.waitIndex == 0 { // whoever sends waitIndex gets a view that members of every release understand
+	if req.waitIndex == 0 { // a loop that sends waitIndex carries the index itself
 		l.view = service.ViewWithIndex(l.view, l.index)
 	}
 	var head []byte

@@ -125,7 +125,7 @@ func TestV3StatusWithoutV3Space(t *testing.T) {
 		c := clustertest.Prepare(t, clustertest.Options{})
 		c.Config(0).MaxClusterVersion, c.Config(0).Version = 1, ""
 		c.Restart(0)
-		o, ctx := operate(t, c.Nodes[0], httpapi.Config{BackendVersion: true}), t.Context()
+		o, ctx := operate(t, c.Nodes[0], httpapi.Config{}), t.Context()
 		o.expectGet(t, "/version", http.StatusOK, `{"etcdserver":"2.3.8","etcdcluster":"2.3.0"}`)
 		if s := o.status(t); s.Version != "3.7.4" || s.Leader != o.id || s.Header.MemberId != o.id || s.RaftTerm == 0 || len(s.Errors) > 0 {
 			t.Errorf("Status: %v", s)
@@ -153,9 +153,8 @@ func TestV3Maintenance(t *testing.T) {
 				slow.Add(1)
 			}
 		}))
-		o, ctx := operate(t, c.Nodes[0], httpapi.Config{BackendVersion: true, SlowCall: time.Nanosecond, Logger: log}), t.Context()
+		o, ctx := operate(t, c.Nodes[0], httpapi.Config{SlowCall: time.Nanosecond, Logger: log}), t.Context()
 		o.expectGet(t, "/version", http.StatusOK, `{"etcdserver":"3.7.4","etcdcluster":"3.7.0","storage":"3.7.0"}`)
-		operate(t, c.Nodes[0], httpapi.Config{}).expectGet(t, "/version", http.StatusOK, `{"etcdserver":"2.3.8","etcdcluster":"2.3.0"}`)
 
 		put := func() error {
 			_, err := o.kv.Put(ctx, &pb.PutRequest{Key: []byte("k")})

@@ -7,15 +7,15 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/store"
 )
 
 // A struct tag cannot refer to a constant, so the table repeats these defaults.
 func TestDefaultLimitsMatchTheServer(t *testing.T) {
 	got := defaults().Limits
 	want := got
-	want.KeyBytes, want.KeyDepth = httpapi.MaxKeyBytes, httpapi.MaxKeyDepth
+	want.KeyBytes, want.KeyDepth = store.MaxKeyBytes, store.MaxDepth
 	want.HeaderBytes, want.BodyBytes = httpserver.MaxHeaderBytes, httpserver.MaxBodyBytes
 	want.HeaderTimeout, want.WriteTimeout, want.IdleTimeout = httpserver.HeaderTimeout, httpserver.WriteTimeout, httpserver.IdleTimeout
 	if got != want {
