@@ -85,6 +85,9 @@ func (o *Observer) Tracer() trace.Tracer { return o.config.Tracer }
 // Register adds collectors to /metrics. It panics if a name is taken.
 func (o *Observer) Register(all ...prometheus.Collector) { o.registry.MustRegister(all...) }
 
+// Registerer returns the registry of /metrics, for packages that must not import this one.
+func (o *Observer) Registerer() prometheus.Registerer { return o.registry }
+
 // Gauge adds a gauge to /metrics. Each scrape calls value, possibly concurrently.
 func (o *Observer) Gauge(name, help string, value func() float64) {
 	o.Register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value))

@@ -14,7 +14,7 @@ func StartArchive(node *cluster.Node, c Config) (stop func()) {
 	w := archive.NewWriter(archive.WriterConfig{
 		Member: node.ArchiveMember(), Target: c.Target, Directory: directory, Interval: c.Interval, Keep: c.Keep, Recipients: c.Recipients, Log: c.Logger,
 	})
-	registerArchiveMetrics(c.Observer, w)
+	registerArchiveMetrics(c.Metrics, w)
 
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})

@@ -11,10 +11,10 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/internal/agefile"
 	"github.com/witan-kv/witan/internal/archive"
 	"github.com/witan-kv/witan/internal/origin"
@@ -35,7 +35,7 @@ type Config struct {
 	Interval   time.Duration      // between two backups; must be positive
 	Keep       int                // older backups beyond this number are deleted
 	Recipients agefile.Recipients // to which backups are encrypted; none for plain backups
-	Observer   *observe.Observer
+	Metrics    prometheus.Registerer
 	Logger     zerolog.Logger
 
 	Verify func(context.Context, io.Reader) error // fails for a damaged backup
@@ -65,7 +65,7 @@ func NewScheduler(node *cluster.Node, c Config) *Scheduler {
 		prefix: url.PathEscape(c.Member) + "-" + strconv.FormatUint(node.ClusterID(), 16) + "-",
 		origin: node.Status().Origin, verify: c.Verify,
 	}
-	s.metrics.register(c.Observer, c.Interval)
+	s.metrics.register(c.Metrics, c.Interval)
 	return s
 }
 
