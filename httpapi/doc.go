@@ -9,6 +9,7 @@
 //	v3json      those services as JSON; v3rest has /v3/keys
 //	admin       members, users, statistics, backups, probes, documentation
 //	access      who is calling; the audit log's entries
+//	rest        what the routes of all APIs share: parameters, raw values, searches, pages, maxStale
 //	reply       errors in the shape of each API
 //	clientconn  the connections that net/http serves
 //

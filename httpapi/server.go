@@ -27,6 +27,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/coordapi"
 	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/internal/services"
 	"github.com/witan-kv/witan/httpapi/internal/token"
 	"github.com/witan-kv/witan/httpapi/internal/usageapi"
@@ -257,7 +258,7 @@ func (s *Server) Start(b Backend) {
 		Keys: keys.Backend(), DoFor: keys.DoFor, Member: b, MaxValueBytes: c.MaxValueBytes, Now: c.Now,
 	})
 	s.serving.Go(func() { registry.Run(s.closing) })
-	s.serving.Go(func() { v2api.KeepFresh(s.closing, b.Healthy, keys.Freshness(), registry.Freshness()) })
+	s.serving.Go(func() { rest.KeepFresh(s.closing, b.Healthy, keys.Freshness(), registry.Freshness()) })
 	s.uses = coordapi.New(keys.Backend(), coordapi.Config{
 		Unchecked: b, Failures: failures, ClusterID: clusterID, Memory: s.memory, MaxValueBytes: c.MaxValueBytes,
 		Guard: guard, MaxBatchBytes: c.MaxBatchBytes, WriteTimeout: c.Limits.WriteTimeout, Now: c.Now, Closing: s.closing,

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/witan-kv/witan/httpapi/internal/queryvalue"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 )
 
 // A body is a value, and options stand in the query. This file rejects the bodies that were plainly meant as
@@ -51,7 +51,7 @@ func (c *call) rejectValueWithOptions(body string) {
 
 // isOptionValue reports whether text is a number, a duration or a boolean.
 func isOptionValue(text string) bool {
-	_, notDuration := queryvalue.Duration(text)
+	_, notDuration := rest.Duration(text)
 	_, notBool := strconv.ParseBool(text)
 	return notDuration == nil || notBool == nil
 }

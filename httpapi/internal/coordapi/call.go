@@ -17,8 +17,8 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/coord"
@@ -226,7 +226,7 @@ func (c *call) setIndex(index uint64) {
 func (c *call) created(id string, v any) error {
 	// A reference that is relative to the request keeps any prefix that a proxy has removed.
 	path := route.Path(c.r.URL.Path)
-	if v2api.ShowsProxy(c.r.Header) {
+	if rest.ShowsProxy(c.r.Header) {
 		path = "." + path[strings.LastIndexByte(path, '/'):]
 	}
 	c.w.Header()["Location"] = []string{(&url.URL{Path: path + "/" + id}).EscapedPath()}

@@ -12,10 +12,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/witan-kv/witan/httpapi/internal/rawvalue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/store"
 )
@@ -135,7 +134,7 @@ func claimJob(c *call) error {
 	}
 	h.Set("Content-Type", "application/octet-stream")
 	h.Set("Content-Length", strconv.Itoa(len(body)))
-	rawvalue.Protect(h)
+	rest.ProtectValue(h)
 	c.setIndex(c.keys.index.Load())
 	c.memory.Force(len(body))
 	c.w.WriteHeader(http.StatusCreated)
@@ -146,7 +145,7 @@ func claimJob(c *call) error {
 // locationOf returns the URL of a new claim. Behind a proxy it is relative, as that of created.
 func (c *call) locationOf(shown claim) string {
 	queue := route.Queues + "/" + shown.Queue
-	if v2api.ShowsProxy(c.r.Header) {
+	if rest.ShowsProxy(c.r.Header) {
 		if queue = "."; shown.Queue != c.name {
 			queue = "../" + shown.Queue
 		}

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/witan-kv/witan/httpapi/internal/v2api"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/internal/coord"
 )
 
@@ -48,7 +48,7 @@ func (c *call) beginRead() error {
 	return err
 }
 
-func (c *call) linkNext(after string) { v2api.LinkNext(c.w.Header(), c.r, after) }
+func (c *call) linkNext(after string) { rest.LinkNext(c.w.Header(), c.r, after) }
 
 // respondPage sends a list. after is where the next page begins, or "" on the last.
 func (c *call) respondPage(field string, list any, after string) error {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
-	"github.com/witan-kv/witan/httpapi/internal/queryvalue"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/coord"
 )
@@ -127,7 +127,7 @@ func (p *params) duration(name string, least time.Duration) (d time.Duration, gi
 	if !given {
 		return 0, false
 	}
-	switch d, err := queryvalue.Duration(text); {
+	switch d, err := rest.Duration(text); {
 	case err != nil:
 		p.fail("%q is %.40q: %v", name, text, err)
 	case d < least:

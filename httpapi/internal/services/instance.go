@@ -14,7 +14,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/httpapi/internal/v2api"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/internal/v3kv"
@@ -65,7 +65,7 @@ func (s *Server) serveInstance(w http.ResponseWriter, r *http.Request) error {
 	}
 	if p.status == http.StatusCreated {
 		location := "/v2" + c.key.String()
-		if v2api.ShowsProxy(r.Header) { // a relative reference keeps any prefix that the proxy has removed
+		if rest.ShowsProxy(r.Header) { // a relative reference keeps any prefix that the proxy has removed
 			location = "./" + c.id
 		}
 		h.Set("Location", (&url.URL{Path: location}).EscapedPath())

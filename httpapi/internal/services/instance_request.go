@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
-	"github.com/witan-kv/witan/httpapi/internal/queryvalue"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/internal/service"
@@ -82,8 +82,8 @@ func parseInstanceRequest(r *http.Request) (req instanceRequest, err error) {
 func (req *instanceRequest) parseQuery(query string) error {
 	ttl, given := coord.DefaultTTL, false
 	for query != "" {
-		name, value, rest, err := httpserver.NextParameter(query)
-		switch query = rest; {
+		name, value, unread, err := httpserver.NextParameter(query)
+		switch query = unread; {
 		case err != nil:
 			return fmt.Errorf("the query cannot be read: %w", err)
 		case name == "" && value == "":
@@ -95,7 +95,7 @@ func (req *instanceRequest) parseQuery(query string) error {
 		case given:
 			return errors.New(`"ttl" is given more than once`)
 		}
-		if ttl, err = queryvalue.Duration(value); err != nil {
+		if ttl, err = rest.Duration(value); err != nil {
 			return fmt.Errorf(`"ttl" is %.40q: %w`, value, err)
 		}
 		if given = true; ttl < time.Second || ttl > maxTTL {

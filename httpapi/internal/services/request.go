@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
-	"github.com/witan-kv/witan/httpapi/internal/queryvalue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/service"
@@ -123,8 +123,8 @@ func (req *request) set(name, value string) (err error) {
 	case "quorum":
 		req.Quorum, err = strconv.ParseBool(value)
 	case "maxStale":
-		req.maxStale, err = queryvalue.Duration(value)
-		advice = "use a " + queryvalue.DurationForms
+		req.maxStale, err = rest.Duration(value)
+		advice = "use a " + rest.DurationForms
 	case "wait":
 		req.wait, err = strconv.ParseBool(value)
 	case "waitIndex":
@@ -138,8 +138,8 @@ func (req *request) set(name, value string) (err error) {
 	case "partial":
 		req.partial, err = strconv.ParseBool(value)
 	case "timeout":
-		req.timeout, err = queryvalue.Duration(value)
-		advice = "use a " + queryvalue.DurationForms
+		req.timeout, err = rest.Duration(value)
+		advice = "use a " + rest.DurationForms
 		req.timeout = cmp.Or(req.timeout, time.Nanosecond)
 	}
 	if err != nil || !valid {

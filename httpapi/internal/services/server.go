@@ -19,6 +19,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/httpapi/observe"
@@ -60,7 +61,7 @@ type Member interface {
 type Server struct {
 	source Source
 	config Config
-	fresh  v2api.Freshness
+	fresh  rest.Freshness
 	lists  *lists
 }
 
@@ -72,13 +73,13 @@ func New(src Source, c Config) *Server {
 		return err
 	}
 	return &Server{
-		source: src, config: c, fresh: v2api.Freshness{Confirm: confirm, Advice: ", or accept an old list with maxStale=0"},
+		source: src, config: c, fresh: rest.Freshness{Confirm: confirm, Advice: ", or accept an old list with maxStale=0"},
 		lists: newLists(src, c),
 	}
 }
 
-// Freshness returns the age of the services, for v2api.KeepFresh.
-func (s *Server) Freshness() *v2api.Freshness { return &s.fresh }
+// Freshness returns the age of the services, for rest.KeepFresh.
+func (s *Server) Freshness() *rest.Freshness { return &s.fresh }
 
 // Handlers returns the handlers for the rows of route.Table that this package serves.
 func (s *Server) Handlers() route.Handlers {

@@ -12,7 +12,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
-	"github.com/witan-kv/witan/httpapi/internal/queryvalue"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/internal/changelist"
 	"github.com/witan-kv/witan/internal/undo"
 )
@@ -25,7 +25,7 @@ const (
 )
 
 // ParseChanges reads the parameters of a list of changes. The caller checks q.Err.
-func ParseChanges(q *queryvalue.Strict) (changelist.Query, Format) {
+func ParseChanges(q *rest.StrictQuery) (changelist.Query, Format) {
 	query := changelist.Query{
 		Before: q.Number("after", math.MaxInt64),
 		Index:  q.Number("index", math.MaxInt64),
@@ -46,7 +46,7 @@ type Params struct {
 }
 
 // Parse reads the remaining parameters of an undo. Its error is the client's mistake.
-func Parse(r *http.Request, q *queryvalue.Strict, layout undo.Layout, root string) (Params, error) {
+func Parse(r *http.Request, q *rest.StrictQuery, layout undo.Layout, root string) (Params, error) {
 	index := q.Text("index")
 	selection, valid := undo.ParseSelection(index)
 	p := Params{

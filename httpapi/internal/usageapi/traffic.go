@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/httpapi/internal/queryvalue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/sampling"
 )
@@ -26,7 +26,7 @@ func (s *Server) traffic(r *http.Request) (any, error) {
 	if err = cmp.Or(err, badLimit); err != nil {
 		return nil, err
 	}
-	d, err := queryvalue.Duration(cmp.Or(query.Get("duration"), "5s"))
+	d, err := rest.Duration(cmp.Or(query.Get("duration"), "5s"))
 	if err != nil || d < sampling.MinDuration || d > sampling.MaxDuration {
 		return nil, apierror.Newf(apierror.Invalid, "duration must be from %s to %s", sampling.MinDuration, sampling.MaxDuration)
 	}

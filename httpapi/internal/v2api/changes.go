@@ -9,8 +9,8 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
-	"github.com/witan-kv/witan/httpapi/internal/queryvalue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/internal/undoapi"
 	"github.com/witan-kv/witan/internal/apierror"
@@ -29,7 +29,7 @@ func (s *Server) handleChanges(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) serveChanges(w http.ResponseWriter, r *http.Request) error {
-	q := queryvalue.NewStrict(r.URL.RawQuery)
+	q := rest.NewStrictQuery(r.URL.RawQuery)
 	read := cluster.Read{Key: store.ParseKey(route.Rest(r)), Quorum: q.Bool("quorum")}
 	changes, format := undoapi.ParseChanges(q)
 	read.Changes = &changes
@@ -66,7 +66,7 @@ func (s *Server) writeChanges(w http.ResponseWriter, r *http.Request, read clust
 	if next := result.Changes.Next; next != 0 {
 		query, after := r.URL.Query(), strconv.FormatUint(next, 10)
 		query.Set("after", after)
-		setNextPage(w.Header(), r, route.Changes+read.Key.String(), query.Encode(), after)
+		rest.SetNextPage(w.Header(), r, route.Changes+read.Key.String(), query.Encode(), after)
 	}
 	writeResponse(w, r, http.StatusOK, result, body)
 	return nil

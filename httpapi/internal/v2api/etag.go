@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/witan-kv/witan/httpapi/internal/rawvalue"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -18,7 +18,7 @@ func appendETag(b []byte, n *store.Node) []byte {
 func isNotModified(r *http.Request, n *store.Node) bool {
 	for _, list := range r.Header["If-None-Match"] {
 		for tag := range strings.SplitSeq(list, ",") {
-			if strings.TrimSpace(tag) == "*" || rawvalue.ParseETag(tag) == n.ModifiedIndex {
+			if strings.TrimSpace(tag) == "*" || rest.ParseETag(tag) == n.ModifiedIndex {
 				return !n.Dir
 			}
 		}

@@ -12,8 +12,8 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
-	"github.com/witan-kv/witan/httpapi/internal/queryvalue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/changelist"
@@ -29,7 +29,7 @@ func (s *Server) handleForget(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) serveForget(w http.ResponseWriter, r *http.Request) error {
-	q := queryvalue.NewStrict(r.URL.RawQuery)
+	q := rest.NewStrictQuery(r.URL.RawQuery)
 	cmd := store.Command{Op: store.OpForget, Key: store.ParseKey(route.Rest(r)), Recursive: q.Bool("recursive")}
 	force := q.Bool("force")
 	record, change := access.RecordOf(r.Context()), audit.Change{Op: "forget"}

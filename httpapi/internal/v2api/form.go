@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
-	"github.com/witan-kv/witan/httpapi/internal/queryvalue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/store"
 )
@@ -294,7 +294,7 @@ func (f *form) duration(p param) time.Duration {
 	if !f.given[p] {
 		return 0
 	}
-	d, err := queryvalue.Duration(f.values[p])
+	d, err := rest.Duration(f.values[p])
 	if err != nil {
 		f.fail(apierror.V2InvalidField, "invalid value for "+p.quoted()+": "+err.Error())
 	}

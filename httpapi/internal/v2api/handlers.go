@@ -8,6 +8,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/internal/coalesce"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/v2key"
@@ -39,8 +40,8 @@ func (s *Server) DoFor(ctx context.Context, key store.Key, cmd store.Command) (c
 	return s.backend.doFor(ctx, key, cmd)
 }
 
-// Freshness returns the age of the keys, for KeepFresh.
-func (s *Server) Freshness() *Freshness { return &s.fresh }
+// Freshness returns the age of the keys, for rest.KeepFresh.
+func (s *Server) Freshness() *rest.Freshness { return &s.fresh }
 
 // Handlers returns the handlers for the rows of route.Table that this package serves.
 func (s *Server) Handlers() route.Handlers {

@@ -12,6 +12,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/store"
 )
@@ -86,7 +87,7 @@ func linkOlder(h http.Header, r *http.Request, key store.Key, next uint64, o *re
 	if o.base64 {
 		query.Set("encoding", "base64")
 	}
-	setNextPage(h, r, route.History+key.String(), query.Encode(), after)
+	rest.SetNextPage(h, r, route.History+key.String(), query.Encode(), after)
 }
 
 // appendOpenRevision is appendOpenEvent with the time and the user, where they are known.

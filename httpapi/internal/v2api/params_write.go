@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
-	"github.com/witan-kv/witan/httpapi/internal/rawvalue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/internal/apierror"
 )
 
@@ -71,7 +71,7 @@ func decodeValues(value, prevValue *string) *reply.V2Error {
 
 // ifMatch turns the header into prevIndex, or for "*" into prevExist=true.
 func (f *form) ifMatch(method, tag string, p *params) {
-	index := rawvalue.ParseETag(tag)
+	index := rest.ParseETag(tag)
 	switch {
 	case method == http.MethodPost:
 		f.fail(apierror.V2InvalidField, `"If-Match" can only be used with PUT and DELETE`)

@@ -11,6 +11,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/changelist"
 	"github.com/witan-kv/witan/internal/timefmt"
@@ -104,7 +105,7 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, key store.Key, p *p
 func setUnknown(h http.Header, gaps []changelist.Gap) {
 	var names, causes []string
 	for _, gap := range gaps {
-		names, causes = append(names, escapeParameter(cmp.Or(gap.Path, "/"))), append(causes, gap.Cause.String())
+		names, causes = append(names, rest.EscapeParameter(cmp.Or(gap.Path, "/"))), append(causes, gap.Cause.String())
 	}
 	if names != nil {
 		h.Set("X-Witan-Unknown", strings.Join(names, ","))

@@ -5,8 +5,8 @@ import (
 	"unsafe"
 
 	"github.com/witan-kv/witan/httpapi/budget"
-	"github.com/witan-kv/witan/httpapi/internal/rawvalue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -18,7 +18,7 @@ func (l *listing) writeRaw() error {
 		return &store.Error{Code: store.CodeNotFile, Cause: node.Key.String(), Index: a.Index}
 	}
 	h := w.Header()
-	rawvalue.Protect(h)
+	rest.ProtectValue(h)
 	if isNotModified(r, node) {
 		writeEmpty(w, http.StatusNotModified, a)
 		return nil
@@ -28,7 +28,7 @@ func (l *listing) writeRaw() error {
 	}
 	value := unsafe.Slice(unsafe.StringData(node.Value), len(node.Value)) //nolint:gosec // only read; saves a copy of the value
 	startResponse(h, a, len(value))
-	h.Set(reply.HeaderContentType, rawvalue.ContentType(r, value))
+	h.Set(reply.HeaderContentType, rest.ValueContentType(r, value))
 	w.WriteHeader(http.StatusOK)
 	reply.Body(w, value)
 	return nil

@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/httpapi/internal/search"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/store"
 )
@@ -34,8 +34,8 @@ func (s *Server) handleSearch(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-func (f *form) searchQuery() search.Query {
-	q, err := search.Parse(f.values[paramQuery], func(name string, allowed ...string) string {
+func (f *form) searchQuery() rest.Search {
+	q, err := rest.ParseSearch(f.values[paramQuery], func(name string, allowed ...string) string {
 		p, _ := paramNamed(name)
 		return f.choice(p, allowed...)
 	})
@@ -46,7 +46,7 @@ func (f *form) searchQuery() search.Query {
 }
 
 // matches reports whether e, the entry that tree returned last, is a result of q.
-func matches(q *search.Query, tree *store.Tree, e *store.Entry) (bool, error) {
+func matches(q *rest.Search, tree *store.Tree, e *store.Entry) (bool, error) {
 	if found := q.MatchesKey(e.Node.Key.String()); found || !q.InValues() {
 		return found, nil
 	}
@@ -58,7 +58,7 @@ func matches(q *search.Query, tree *store.Tree, e *store.Entry) (bool, error) {
 }
 
 // writeMatches responds with a flat list of the nodes that match.
-func (l *listing) writeMatches(q *search.Query) error {
+func (l *listing) writeMatches(q *rest.Search) error {
 	l.buf = takeBuffer()
 	if err := l.selectDirectory(); err != nil {
 		return err

@@ -26,6 +26,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
@@ -69,7 +70,7 @@ type Server struct {
 	backend     *authBackend
 	config      Config
 	encodeSlots chan struct{} // semaphore: listings that are being encoded
-	fresh       Freshness
+	fresh       rest.Freshness
 	settings    settingsDirs
 }
 

@@ -123,7 +123,7 @@ func (s *Server) sendSettings(w http.ResponseWriter, r *http.Request, q *setting
 // index at which that state held. The caller releases the state.
 func (s *Server) presentSettings(ctx context.Context, dir settingsDir, q *settingsRequest) (*sharedSettings, uint64, error) {
 	if q.maxStale == 0 {
-		s.fresh.refresh(waiterMaxStale) // for the wait, and for a client that falls back to maxStale
+		s.fresh.Refresh(waiterMaxStale) // for the wait, and for a client that falls back to maxStale
 	} else if _, err := s.fresh.Require(ctx, q.maxStale); err != nil {
 		return nil, 0, err
 	}

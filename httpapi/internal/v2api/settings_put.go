@@ -14,8 +14,8 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
-	"github.com/witan-kv/witan/httpapi/internal/queryvalue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/internal/undoapi"
 	"github.com/witan-kv/witan/internal/apierror"
@@ -122,7 +122,7 @@ func (p *settingsPut) encode(result *settingsResult) []byte {
 }
 
 func (p *settingsPut) parse(r *http.Request) (err error) {
-	q := queryvalue.NewStrict(r.URL.RawQuery)
+	q := rest.NewStrictQuery(r.URL.RawQuery)
 	p.dryRun = q.Bool("dryRun")
 	p.view = q.Text("view")
 	p.prune = q.Bool("prune")

@@ -9,6 +9,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/wakeup"
 	"github.com/witan-kv/witan/watch"
@@ -47,7 +48,7 @@ func (s *Server) awaitSettings(w http.ResponseWriter, r *http.Request, q *settin
 		server: s, query: q, dir: s.settings.join(q.scope), changed: changed,
 		request:  detached.WithContext(access.WithCaller(s.config.Closing, s.config.Guard.CallerOf(r.Context()))),
 		deadline: time.Now().Add(min(cmp.Or(q.timeout, maxSettingsWait), maxSettingsWait)),
-		recheck:  time.Now().Add(max(q.maxStale/8, minRecheck)),
+		recheck:  time.Now().Add(max(q.maxStale/8, rest.MinRecheck)),
 		audit:    access.RecordOf(r.Context()).Postpone(),
 	}
 	if s.config.LongPolls.Suspend(w, r, waiter) {

@@ -7,8 +7,8 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
-	"github.com/witan-kv/witan/httpapi/internal/queryvalue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/internal/undoapi"
 	"github.com/witan-kv/witan/internal/apierror"
@@ -26,7 +26,7 @@ func (s *Server) handleUndo(w http.ResponseWriter, r *http.Request) {
 
 func (s *Server) serveUndo(w http.ResponseWriter, r *http.Request) error {
 	root := store.ParseKey(route.Rest(r))
-	p, err := undoapi.Parse(r, queryvalue.NewStrict(r.URL.RawQuery), undo.V2, root.String())
+	p, err := undoapi.Parse(r, rest.NewStrictQuery(r.URL.RawQuery), undo.V2, root.String())
 	record := access.RecordOf(r.Context())
 	record.SetKey(root)
 	record.SetChange(p.Audit())

@@ -10,8 +10,8 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/access"
-	"github.com/witan-kv/witan/httpapi/internal/queryvalue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/internal/undoapi"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
 	"github.com/witan-kv/witan/internal/changelist"
@@ -27,7 +27,7 @@ const (
 
 // changes serves GET /v3/changes, unless it returns an error.
 func (s *Server) changes(w http.ResponseWriter, r *http.Request) error {
-	q := queryvalue.NewStrict(r.URL.RawQuery)
+	q := rest.NewStrictQuery(r.URL.RawQuery)
 	root := q.Text("key")
 	query, format := undoapi.ParseChanges(q)
 	q.Bool("quorum") // accepted as in v2, but every page is linearizable

@@ -7,7 +7,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/witan-kv/witan/httpapi/internal/rawvalue"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
 )
 
@@ -25,7 +25,7 @@ const (
 func parseTags(lines []string) (t tags) {
 	for _, line := range lines {
 		for tag := range strings.SplitSeq(line, ",") {
-			switch revision := int64(rawvalue.ParseETag(tag)); {
+			switch revision := int64(rest.ParseETag(tag)); {
 			case strings.TrimSpace(tag) == "*":
 				t = append(t, anyTag)
 			case revision <= 0:

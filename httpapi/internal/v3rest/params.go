@@ -13,8 +13,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/httpapi/internal/search"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
 	"github.com/witan-kv/witan/internal/keyrange"
 )
@@ -91,7 +91,7 @@ type params struct {
 
 	delimiter  string
 	withLeases bool
-	search     *search.Query
+	search     *rest.Search
 
 	eventStream                  bool
 	timeout, heartbeat, maxStale time.Duration

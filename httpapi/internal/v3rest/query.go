@@ -7,8 +7,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
-	"github.com/witan-kv/witan/httpapi/internal/queryvalue"
-	"github.com/witan-kv/witan/httpapi/internal/search"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
 )
 
@@ -94,11 +93,11 @@ func (q *query) has(name string) bool {
 }
 
 // search returns nil if the query has no parameter of a search.
-func (q *query) search() *search.Query {
+func (q *query) search() *rest.Search {
 	if !q.has("q") && !q.has("in") && !q.has("match") && !q.has("case") {
 		return nil
 	}
-	found, err := search.Parse(q.values["q"], q.choice)
+	found, err := rest.ParseSearch(q.values["q"], q.choice)
 	if err != nil {
 		q.fail("%v", err)
 	}
@@ -122,9 +121,9 @@ func (q *query) duration(name string) time.Duration {
 	if !given {
 		return 0
 	}
-	d, err := queryvalue.Duration(text)
+	d, err := rest.Duration(text)
 	if err != nil || d == 0 {
-		q.fail("invalid value for %q: use a positive %s", name, queryvalue.DurationForms)
+		q.fail("invalid value for %q: use a positive %s", name, rest.DurationForms)
 	}
 	return d
 }
@@ -134,9 +133,9 @@ func (q *query) maxStale() time.Duration {
 	if !q.has("maxStale") {
 		return 0
 	}
-	d, err := queryvalue.Duration(q.values["maxStale"])
+	d, err := rest.Duration(q.values["maxStale"])
 	if err != nil {
-		q.fail(`invalid value for "maxStale": use a %s`, queryvalue.DurationForms)
+		q.fail(`invalid value for "maxStale": use a %s`, rest.DurationForms)
 	}
 	return d
 }

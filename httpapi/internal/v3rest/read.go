@@ -7,8 +7,8 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
-	"github.com/witan-kv/witan/httpapi/internal/rawvalue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 )
 
 // read responds with the value of a key and nothing else.
@@ -39,13 +39,13 @@ func (q *request) read() error {
 		}
 		setNumber(h, headerTTL, max(lease.TTL, 0)) // it may have ended since the read
 	}
-	rawvalue.Protect(h)
+	rest.ProtectValue(h)
 	if q.condition.noneMatch.has(kv.ModRevision) {
 		q.w.WriteHeader(http.StatusNotModified)
 		return nil
 	}
 	setNumber(h, reply.HeaderContentLength, int64(len(kv.Value)))
-	h.Set(reply.HeaderContentType, rawvalue.ContentType(q.r, kv.Value))
+	h.Set(reply.HeaderContentType, rest.ValueContentType(q.r, kv.Value))
 	clientconn.ExpectBody(q.r, len(kv.Value))
 	q.w.WriteHeader(http.StatusOK)
 	reply.Body(q.w, kv.Value)

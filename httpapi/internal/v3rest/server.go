@@ -33,8 +33,8 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/httpapi/internal/v3api"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
 )
@@ -54,7 +54,7 @@ type Server struct {
 	config   Config
 	kv       pb.KVServer
 	leases   pb.LeaseServer
-	fresh    v2api.Freshness
+	fresh    rest.Freshness
 }
 
 // New returns a Server for the keys of the services.

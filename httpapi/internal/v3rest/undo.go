@@ -10,8 +10,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/httpapi/internal/access"
-	"github.com/witan-kv/witan/httpapi/internal/queryvalue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/internal/undoapi"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
 	"github.com/witan-kv/witan/internal/changelist"
@@ -23,7 +23,7 @@ func (s *Server) undo(w http.ResponseWriter, r *http.Request) error {
 	if err := v3http.CheckOrigin(r, s.config.CORS, s.services.AuthEnabled); err != nil {
 		return err
 	}
-	q := queryvalue.NewStrict(r.URL.RawQuery)
+	q := rest.NewStrictQuery(r.URL.RawQuery)
 	p, err := undoapi.Parse(r, q, undo.V3, q.Text("key"))
 	if err != nil {
 		return v3http.Invalid("%v", err)

@@ -1,5 +1,4 @@
-// Package rawvalue has the rules by which v2 and v3 serve the value of a key as a resource of HTTP.
-package rawvalue
+package rest
 
 import (
 	"encoding/json"
@@ -12,18 +11,20 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 )
 
-// Protect sets the headers that go with ContentType. A stored page must not run as a script of this
+// This file has the rules by which v2 and v3 serve the value of a key as a resource of HTTP.
+
+// ProtectValue sets the headers that go with ValueContentType. A stored page must not run as a script of this
 // server's origin.
-func Protect(h http.Header) {
+func ProtectValue(h http.Header) {
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Content-Security-Policy", "sandbox")
 	h.Add("Vary", "Accept")
 }
 
-// ContentType returns the media type of a value. To a client that is generated from the OpenAPI
+// ValueContentType returns the media type of a value. To a client that is generated from the OpenAPI
 // document, application/json means an event. So a value has that type only for a request that takes
 // nothing else.
-func ContentType(r *http.Request, value []byte) string {
+func ValueContentType(r *http.Request, value []byte) string {
 	switch {
 	case !utf8.Valid(value):
 		return "application/octet-stream"

@@ -1,5 +1,4 @@
-// Package search decides which keys a search finds, for /v2/search and /v3/keys alike (docs/keys.md).
-package search
+package rest
 
 import (
 	"errors"
@@ -8,11 +7,13 @@ import (
 	"unicode/utf8"
 )
 
-// maxText bounds q: matching a glob costs its length for each byte of a key.
-const maxText = 1024
+// This file decides which keys a search finds, for /v2/search and /v3/keys alike (docs/keys.md).
 
-// Query is what a search looks for.
-type Query struct {
+// maxSearchText bounds q: matching a glob costs its length for each byte of a key.
+const maxSearchText = 1024
+
+// Search is what a search looks for.
+type Search struct {
 	text         string // in lower case with ignoreCase
 	glob         bool   // text is a pattern for keys
 	keys, values bool   // where to look
@@ -23,13 +24,13 @@ type Query struct {
 // the caller's to reject a value that is not allowed.
 type Choice func(name string, allowed ...string) string
 
-// Parse returns the query for the text of the parameter q, and for the parameters in, case and match.
+// ParseSearch returns the query for the text of the parameter q, and for the parameters in, case and match.
 // Its error is for the client.
-func Parse(text string, choice Choice) (Query, error) {
+func ParseSearch(text string, choice Choice) (Search, error) {
 	in := choice("in", "key", "value", "both")
-	q := Query{keys: in != "value", values: in != "key", ignoreCase: choice("case", "exact", "ignore") == "ignore"}
-	if text == "" || len(text) > maxText {
-		return q, fmt.Errorf(`"q" must be the text to search for, of 1 to %d bytes`, maxText)
+	q := Search{keys: in != "value", values: in != "key", ignoreCase: choice("case", "exact", "ignore") == "ignore"}
+	if text == "" || len(text) > maxSearchText {
+		return q, fmt.Errorf(`"q" must be the text to search for, of 1 to %d bytes`, maxSearchText)
 	}
 	q.text = q.fold(text)
 	q.glob = choice("match", "substring", "glob") == "glob"
@@ -40,7 +41,7 @@ func Parse(text string, choice Choice) (Query, error) {
 }
 
 // MatchesKey reports whether a key is found, whatever its value.
-func (q *Query) MatchesKey(key string) bool {
+func (q *Search) MatchesKey(key string) bool {
 	if q.glob {
 		return matchGlob(q.text, q.fold(key))
 	}
@@ -48,7 +49,7 @@ func (q *Query) MatchesKey(key string) bool {
 }
 
 // KeyWork returns how many bytes MatchesKey compares at worst, beyond reading the key once.
-func (q *Query) KeyWork(key string) int {
+func (q *Search) KeyWork(key string) int {
 	if q.glob {
 		return len(q.text) * len(key)
 	}
@@ -56,14 +57,14 @@ func (q *Query) KeyWork(key string) int {
 }
 
 // InValues reports whether the search looks at values, so that they must be read.
-func (q *Query) InValues() bool { return q.values }
+func (q *Search) InValues() bool { return q.values }
 
 // MatchesValue reports whether a key is found by its value.
-func (q *Query) MatchesValue(value string) bool { return q.values && q.contains(value) }
+func (q *Search) MatchesValue(value string) bool { return q.values && q.contains(value) }
 
-func (q *Query) contains(s string) bool { return strings.Contains(q.fold(s), q.text) }
+func (q *Search) contains(s string) bool { return strings.Contains(q.fold(s), q.text) }
 
-func (q *Query) fold(s string) string {
+func (q *Search) fold(s string) string {
 	if q.ignoreCase {
 		return strings.ToLower(s)
 	}

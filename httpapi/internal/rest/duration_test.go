@@ -1,4 +1,4 @@
-package queryvalue
+package rest
 
 import (
 	"testing"

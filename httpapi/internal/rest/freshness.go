@@ -1,4 +1,4 @@
-package v2api
+package rest
 
 import (
 	"context"
@@ -13,8 +13,8 @@ const (
 	// quorumPatience is how long a request waits for a quorum if the member's copy is too old for it.
 	quorumPatience = time.Second
 
-	// minRecheck is the shortest time between two checks for a request that waits.
-	minRecheck = 500 * time.Millisecond
+	// MinRecheck is the shortest time between two checks for a request that waits.
+	MinRecheck = 500 * time.Millisecond
 
 	// keepInterval is the period of KeepFresh. It is less than a quarter of the default maxStale of 15 s, so requests
 	// with that default start no reads on a healthy member.
@@ -59,11 +59,13 @@ func (f *Freshness) Require(ctx context.Context, maxStale time.Duration) (rechec
 		return time.Time{}, apierror.Newf(apierror.Unavailable, // the Go client recognizes "within maxStale"
 			"no quorum has confirmed this member's keys within maxStale (%v); ask another member%s", maxStale, f.Advice).Retry(time.Second)
 	}
-	return time.Now().Add(max(asOf.Sub(oldest)/2, minRecheck)), nil
+	return time.Now().Add(max(asOf.Sub(oldest)/2, MinRecheck)), nil
 }
 
-// refresh starts a read, unless a read is under way or the last is recent. It returns asOf, and the end of the
-// current read or nil.
+// Refresh starts a read without waiting for it, unless a read is under way or the last is recent for maxStale.
+func (f *Freshness) Refresh(maxStale time.Duration) { f.refresh(maxStale) }
+
+// refresh is Refresh, and returns asOf, and the end of the current read or nil.
 func (f *Freshness) refresh(maxStale time.Duration) (asOf time.Time, read <-chan struct{}) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -1,4 +1,4 @@
-package queryvalue
+package rest
 
 import (
 	"fmt"
@@ -9,23 +9,23 @@ import (
 	"strings"
 )
 
-// Strict reads the query string of a route. Every new route uses it; the older readers ignore some mistakes, and
+// StrictQuery reads the query string of a route. Every new route uses it; the older readers ignore some mistakes, and
 // must stay so. A parameter that is unknown, repeated or empty is an error. Read all parameters, and then call Err.
 // One that is not given has the zero value.
-type Strict struct {
+type StrictQuery struct {
 	unread url.Values
 	known  []string
 	err    error
 }
 
-// NewStrict returns a reader of a URL's RawQuery.
-func NewStrict(query string) *Strict {
+// NewStrictQuery returns a reader of a URL's RawQuery.
+func NewStrictQuery(query string) *StrictQuery {
 	values, err := url.ParseQuery(query)
-	return &Strict{unread: values, err: err}
+	return &StrictQuery{unread: values, err: err}
 }
 
 // read calls valid with the value of a parameter, if it is given. want follows the word "use".
-func (s *Strict) read(name, want string, valid func(string) bool) {
+func (s *StrictQuery) read(name, want string, valid func(string) bool) {
 	values := s.unread[name]
 	delete(s.unread, name)
 	switch s.known = append(s.known, name); {
@@ -38,7 +38,7 @@ func (s *Strict) read(name, want string, valid func(string) bool) {
 }
 
 // Bool returns a boolean.
-func (s *Strict) Bool(name string) (on bool) {
+func (s *StrictQuery) Bool(name string) (on bool) {
 	s.read(name, "true or false", func(text string) bool {
 		var err error
 		on, err = strconv.ParseBool(text)
@@ -48,7 +48,7 @@ func (s *Strict) Bool(name string) (on bool) {
 }
 
 // Number returns an integer from 1 to high.
-func (s *Strict) Number(name string, high uint64) (n uint64) {
+func (s *StrictQuery) Number(name string, high uint64) (n uint64) {
 	s.read(name, fmt.Sprint("a number from 1 to ", high), func(text string) bool {
 		var err error
 		n, err = strconv.ParseUint(text, 10, 64)
@@ -58,7 +58,7 @@ func (s *Strict) Number(name string, high uint64) (n uint64) {
 }
 
 // Text returns any bytes.
-func (s *Strict) Text(name string) (value string) {
+func (s *StrictQuery) Text(name string) (value string) {
 	s.read(name, "a value that is not empty", func(text string) bool {
 		value = text
 		return text != ""
@@ -67,7 +67,7 @@ func (s *Strict) Text(name string) (value string) {
 }
 
 // Choice returns one of the allowed words.
-func (s *Strict) Choice(name string, allowed ...string) (word string) {
+func (s *StrictQuery) Choice(name string, allowed ...string) (word string) {
 	s.read(name, strings.Join(allowed, " or "), func(text string) bool {
 		word = text
 		return slices.Contains(allowed, text)
@@ -76,7 +76,7 @@ func (s *Strict) Choice(name string, allowed ...string) (word string) {
 }
 
 // Err returns the first mistake. A parameter that nobody has read is one.
-func (s *Strict) Err() error {
+func (s *StrictQuery) Err() error {
 	if s.err == nil && len(s.unread) > 0 {
 		return fmt.Errorf("the parameter %.64q is unknown; this route has %s", slices.Min(slices.Collect(maps.Keys(s.unread))), strings.Join(s.known, ", "))
 	}

@@ -1,5 +1,4 @@
-// Package queryvalue reads the values of query parameters that mean the same on every route.
-package queryvalue
+package rest
 
 import (
 	"errors"
