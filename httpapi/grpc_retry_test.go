@@ -15,8 +15,8 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/admission"
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/v3kv"
 )

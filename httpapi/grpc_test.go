@@ -21,8 +21,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/internal/v3api"
 	"github.com/witan-kv/witan/internal/simtest"

@@ -17,11 +17,11 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/audit"
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/admin"
 	"github.com/witan-kv/witan/httpapi/internal/backupslot"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/clusterreport"
 	"github.com/witan-kv/witan/httpapi/internal/coordapi"

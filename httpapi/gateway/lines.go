@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"net/http"
 
-	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 )
 
 // wholeCallMiB bounds the response to a call that is passed on as one chunk. A chunk is written under one

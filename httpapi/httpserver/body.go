@@ -11,8 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/witan-kv/witan/httpapi/budget"
-	"github.com/witan-kv/witan/httpapi/internal/memqueue"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/apierror"
@@ -43,7 +42,7 @@ type Receiver struct {
 	// Waiting accounts for the large bodies that wait for Memory. Nil means no limit.
 	Waiting Holder
 
-	queue memqueue.Queue
+	queue budget.Queue
 }
 
 // Holder counts the memory of requests. admission.Limiter implements it.
@@ -59,7 +58,7 @@ type body struct {
 	read      int  // offset of the next Read
 	retained  bool // RetainBody was called
 
-	share    memqueue.Share
+	share    budget.QueuedShare
 	rejected error // why there is no memory for it
 }
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 )
 
 // The defaults of Limits. How many connections there are is bounded by the listener.

@@ -12,9 +12,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/rest"

@@ -17,8 +17,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/internal/v2api"

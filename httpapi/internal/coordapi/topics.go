@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/coord"
 )

@@ -11,8 +11,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
-	"github.com/witan-kv/witan/httpapi/budget"
-	"github.com/witan-kv/witan/httpapi/internal/memqueue"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
@@ -29,11 +28,11 @@ type Call struct {
 	wire    wire
 	request *http.Request // made by Request
 
-	prefix   [5]byte        // of the message that is being received: whether it is compressed, and its length
-	share    memqueue.Share // holds the only request of a call until the call ends
-	received int            // bytes of that request which the limiter counts
-	unary    budget.Request // the context of a method with one request and one response
-	out      Message        // that is being sent
+	prefix   [5]byte            // of the message that is being received: whether it is compressed, and its length
+	share    budget.QueuedShare // holds the only request of a call until the call ends
+	received int                // bytes of that request which the limiter counts
+	unary    budget.Request     // the context of a method with one request and one response
+	out      Message            // that is being sent
 
 	paced    pacedStream
 	largest  int   // of the messages that have needed a turn; owned by the sender

@@ -16,8 +16,8 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
-	"github.com/witan-kv/witan/httpapi/internal/memqueue"
 	"github.com/witan-kv/witan/httpapi/internal/relay"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
@@ -103,7 +103,7 @@ func (s *Server) admit(c *Call) (err error) {
 // of requests already, so only a limited number of streams can wait.
 func (s *Server) awaitReader(c *Call) error {
 	defer s.waiting.Add(-1)
-	if s.waiting.Add(1) > memqueue.MaxWaiting(s.config.Memory)/4 {
+	if s.waiting.Add(1) > budget.MaxWaiting(s.config.Memory)/4 {
 		return errNoMemory
 	}
 	return c.AwaitMemory()

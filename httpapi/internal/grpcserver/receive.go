@@ -15,8 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/witan-kv/witan/httpapi/budget"
-	"github.com/witan-kv/witan/httpapi/internal/memqueue"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/apierror"
@@ -78,7 +77,7 @@ func (c *Call) RecvMsg(m any) error {
 
 // receive reads the next message, and reserves its memory in share. A stream may be silent for ever
 // between its messages, but the only request of a call must come in time.
-func (c *Call) receive(share *memqueue.Share) (mem.BufferSlice, error) {
+func (c *Call) receive(share *budget.QueuedShare) (mem.BufferSlice, error) {
 	config := &c.conn.server.config
 	var late *time.Timer
 	if !c.Route.Streams {
@@ -133,7 +132,7 @@ func (c *Call) explainRead(err error, mayEnd bool) error {
 	return status.Convert(err).Err()
 }
 
-func (s *Server) newShare() memqueue.Share { return s.requests.Share(s.config.Memory) }
+func (s *Server) newShare() budget.QueuedShare { return s.requests.Share(s.config.Memory) }
 
 // countRequest counts what a call holds of its only request outside the budget: a small one and its copy in a
 // proposal, or the window of a large one that waits.
@@ -159,7 +158,7 @@ func (c *Call) releaseRequest() {
 
 // awaitMemoryFor waits until a message of size bytes may be read. The only request of a call first waits for its client
 // to read earlier responses.
-func (c *Call) awaitMemoryFor(share *memqueue.Share, size int) error {
+func (c *Call) awaitMemoryFor(share *budget.QueuedShare, size int) error {
 	if !c.Route.Streams {
 		if err := c.AwaitMemory(); err != nil {
 			return err
@@ -172,7 +171,7 @@ func (c *Call) awaitMemoryFor(share *memqueue.Share, size int) error {
 }
 
 // reserve waits for the memory of a request of size bytes, which exists twice while it is decoded.
-func (c *Call) reserve(share *memqueue.Share, size int) error {
+func (c *Call) reserve(share *budget.QueuedShare, size int) error {
 	if !share.Admit(c.ctx, 2*size) {
 		return errNoMemory
 	}
@@ -180,7 +179,7 @@ func (c *Call) reserve(share *memqueue.Share, size int) error {
 }
 
 // decompress returns the plain form of a message, of at most limit bytes.
-func (c *Call) decompress(data mem.BufferSlice, share *memqueue.Share, limit int) (mem.BufferSlice, error) {
+func (c *Call) decompress(data mem.BufferSlice, share *budget.QueuedShare, limit int) (mem.BufferSlice, error) {
 	compressor := encoding.GetCompressor(c.wire.RecvCompress())
 	if compressor == nil || c.prefix[0] != 1 {
 		return nil, status.Error(codes.Internal, "the message is marked as compressed, but the call names no grpc-encoding")

@@ -20,10 +20,9 @@ import (
 	"google.golang.org/grpc/keepalive"
 
 	"github.com/witan-kv/witan/httpapi/admission"
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
-	"github.com/witan-kv/witan/httpapi/internal/memqueue"
 	"github.com/witan-kv/witan/httpapi/internal/relay"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/internal/memguard"
@@ -36,7 +35,7 @@ const (
 
 	// Windows are fixed, which saves the pings that would size them. A stream's is small: it is what a
 	// client can send that nobody has reserved memory for. It grows for a message that is being read.
-	streamWindow = memqueue.Window
+	streamWindow = budget.Window
 
 	// A connection's window is renewed after each quarter. During a slow upload that is all the client hears,
 	// because its ping waits behind its data, so a larger window would make it take the server for dead.
@@ -93,7 +92,7 @@ type Server struct {
 	exempt  atomic.Int64 // those of them that the limiter does not count
 	waiting atomic.Int64 // calls in awaitReader
 
-	requests memqueue.Queue
+	requests budget.Queue
 	pacer    *pacer
 	stalls   *stalls
 

@@ -3,7 +3,7 @@ package grpcserver
 import (
 	"testing"
 
-	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 )
 
 func TestUnsentResponsesCountLessThanTwiceTheirSize(t *testing.T) {

@@ -12,10 +12,9 @@ import (
 
 	"google.golang.org/grpc/codes"
 
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
-	"github.com/witan-kv/witan/httpapi/internal/memqueue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/apierror"
@@ -63,8 +62,8 @@ func (rl *Relay) serveOther(w http.ResponseWriter, r *http.Request) {
 
 // reserveBody takes the memory for passing r's body on. A body that may be long queues for it. Otherwise a burst
 // would fill the budget with bodies that all wait for more memory at their server.
-func reserveBody(r *http.Request, share *memqueue.Share) bool {
-	if r.ContentLength > memqueue.Window || r.ContentLength < 0 && !route.Of(r).Streams {
+func reserveBody(r *http.Request, share *budget.QueuedShare) bool {
+	if r.ContentLength > budget.Window || r.ContentLength < 0 && !route.Of(r).Streams {
 		return share.Admit(r.Context(), uncountedBody)
 	}
 	return share.Take(uncountedBody)

@@ -17,10 +17,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
-	"github.com/witan-kv/witan/httpapi/internal/memqueue"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
@@ -54,7 +53,7 @@ type Config struct {
 // Relay passes requests on to their servers. It is safe for concurrent use.
 type Relay struct {
 	config  Config
-	uploads memqueue.Queue // of long bodies; it leaves most of the budget to their server
+	uploads budget.Queue // of long bodies; it leaves most of the budget to their server
 
 	http2          *http.Server
 	taken, pipes   *clientconn.Listener // of http2, and of config.HTTP1
@@ -67,7 +66,7 @@ type Relay struct {
 // New returns a Relay, which the caller must close. It makes c.HTTP1, which must not serve yet, hand
 // over the calls that it gets.
 func New(c Config) *Relay {
-	rl := &Relay{config: c, uploads: memqueue.Queue{Divisor: 16, Bounded: true}, taken: clientconn.NewListener(), pipes: clientconn.NewListener()}
+	rl := &Relay{config: c, uploads: budget.Queue{Divisor: 16, Bounded: true}, taken: clientconn.NewListener(), pipes: clientconn.NewListener()}
 	http2 := new(http.Protocols)
 	http2.SetUnencryptedHTTP2(true) // TLS, if any, lies below
 	rl.http2 = &http.Server{

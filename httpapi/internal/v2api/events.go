@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/internal/apierror"

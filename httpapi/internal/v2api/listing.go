@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/store"
 )

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"unsafe"
 
-	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/store"

@@ -10,9 +10,9 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/audit"
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/rest"

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/store"

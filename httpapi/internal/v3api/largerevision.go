@@ -6,7 +6,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/internal/v3kv"
 )
 

@@ -14,9 +14,9 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/admission"
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/backupslot"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpb"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"

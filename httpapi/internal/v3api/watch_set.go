@@ -10,8 +10,8 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/witan-kv/witan/httpapi/admission"
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/internal/sampling"
 	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/internal/wakeup"

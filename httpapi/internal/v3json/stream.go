@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"

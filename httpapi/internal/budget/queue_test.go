@@ -1,4 +1,4 @@
-package memqueue
+package budget
 
 import (
 	"context"
@@ -7,8 +7,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/witan-kv/witan/httpapi/budget"
 )
 
 func TestRequestsWaitInOrderWhileTheQueueMoves(t *testing.T) {
@@ -18,7 +16,7 @@ func TestRequestsWaitInOrderWhileTheQueueMoves(t *testing.T) {
 			requests sync.WaitGroup
 			admitted atomic.Int64
 		)
-		b := budget.New(4 << 20)
+		b := New(4 << 20)
 		for i := range int64(5) {
 			requests.Go(func() {
 				s := q.Share(b)
@@ -26,7 +24,7 @@ func TestRequestsWaitInOrderWhileTheQueueMoves(t *testing.T) {
 				if !s.Admit(t.Context(), 2<<20) || admitted.Add(1) != i+1 {
 					t.Errorf("request %d is rejected or out of order", i)
 				}
-				time.Sleep(budget.Patience / 2)
+				time.Sleep(Patience / 2)
 			})
 			synctest.Wait()
 		}
@@ -45,7 +43,7 @@ func TestRequestsWaitInOrderWhileTheQueueMoves(t *testing.T) {
 func TestRejections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := Queue{Bounded: true}
-		b := budget.New(1 << 20)
+		b := New(1 << 20)
 		if only := q.Share(b); !only.Admit(t.Context(), 2<<20) {
 			t.Fatal("the only request may not exceed the budget")
 		}
@@ -57,7 +55,7 @@ func TestRejections(t *testing.T) {
 		}
 		var requests sync.WaitGroup
 		for range minWaiting - 1 {
-			requests.Go(func() { expectRejection(t.Context(), budget.Patience) })
+			requests.Go(func() { expectRejection(t.Context(), Patience) })
 		}
 		synctest.Wait()
 		leaves, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -73,7 +71,7 @@ func TestRejections(t *testing.T) {
 func TestBurstOfAnyLengthIsAdmitted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var q Queue
-		b := budget.New(4 << 20)
+		b := New(4 << 20)
 		var requests sync.WaitGroup
 		for range 4 * minWaiting {
 			requests.Go(func() {

@@ -3,7 +3,8 @@
 //
 // A server has one [Budget], and each request has a [Share] of it. A request reserves bytes before
 // it allocates them, and returns them when its response is sent. A read for which nothing is free waits
-// in [Share.Read]. Small requests are counted by package admission instead.
+// in [Share.Read], and a large request in a [Queue]. Small requests are counted by package
+// admission instead.
 package budget
 
 import (

@@ -1,17 +1,16 @@
-// Package memqueue makes large requests wait for their memory, in the order of their arrival. The server does not
-// read a request while it waits, so flow control holds its client back. Most clients would not repeat a rejected write.
-//
-// Large responses wait in a line of their own. See budget.Share.Read.
-package memqueue
+package budget
 
 import (
 	"cmp"
 	"context"
 	"sync/atomic"
 	"time"
-
-	"github.com/witan-kv/witan/httpapi/budget"
 )
+
+// This file makes large requests wait for their memory, in the order of their arrival. The server does not
+// read a request while it waits, so flow control holds its client back. Most clients would not repeat a rejected write.
+//
+// Large responses wait in a line of their own. See Share.Read.
 
 const (
 	// Window is about how much of a waiting request the server has received. The budget does not count it.
@@ -28,7 +27,7 @@ const (
 
 // MaxWaiting returns how many requests may wait for b if nothing counts their memory. Their windows together take as
 // much as b itself.
-func MaxWaiting(b *budget.Budget) int64 { return max(b.Limit()/Window, minWaiting) }
+func MaxWaiting(b *Budget) int64 { return max(b.Limit()/Window, minWaiting) }
 
 // Queue admits requests to a part of a budget, so that a burst of writes leaves memory for reads. The zero Queue
 // is ready for use, and is safe for concurrent use.
@@ -39,25 +38,24 @@ type Queue struct {
 	// Bounded limits the waiting requests to MaxWaiting. It is for requests that package admission does not count.
 	Bounded bool
 
-	line                 budget.Line
+	line                 Line
 	admitted, overtaking atomic.Int64 // bytes
 }
 
-// Share is a share of a budget that can wait in a Queue.
-type Share struct {
-	budget.Share
-	budget   *budget.Budget
+// QueuedShare is a share of a budget that can wait in a Queue.
+type QueuedShare struct {
+	Share
 	queue    *Queue
 	counter  *atomic.Int64 // one of the queue's
 	admitted int64         // its part of counter
 }
 
 // Share returns an empty share of b. All shares of a queue must have the same budget.
-func (q *Queue) Share(b *budget.Budget) Share { return Share{Share: b.Share(), budget: b, queue: q} }
+func (q *Queue) Share(b *Budget) QueuedShare { return QueuedShare{Share: b.Share(), queue: q} }
 
 // Admit waits for n bytes, and reports whether it has reserved them. It fails if the queue is full or stands still,
 // or if ctx ends. The share must be empty: requests that held memory while they waited could block each other.
-func (s *Share) Admit(ctx context.Context, n int) bool {
+func (s *QueuedShare) Admit(ctx context.Context, n int) bool {
 	q := s.queue
 	inTurn := func(time.Duration) bool { return s.tryAdmit(n) }
 	switch {
@@ -71,7 +69,7 @@ func (s *Share) Admit(ctx context.Context, n int) bool {
 	return q.line.Wait(ctx, inTurn)
 }
 
-func (s *Share) tryAdmit(n int) bool {
+func (s *QueuedShare) tryAdmit(n int) bool {
 	q, bytes := s.queue, int64(n)
 	if all := q.admitted.Add(bytes); all > max(bytes, s.budget.Limit()/cmp.Or(q.Divisor, 2)) || !s.Take(n) {
 		q.admitted.Add(-bytes)
@@ -81,7 +79,7 @@ func (s *Share) tryAdmit(n int) bool {
 	return true
 }
 
-func (s *Share) tryOvertake(n int) bool {
+func (s *QueuedShare) tryOvertake(n int) bool {
 	q, bytes := s.queue, int64(n)
 	if q.overtaking.Add(bytes) > s.budget.Limit()/overtakingDivisor {
 		q.overtaking.Add(-bytes)
@@ -93,7 +91,7 @@ func (s *Share) tryOvertake(n int) bool {
 }
 
 // Shrink releases all but n bytes.
-func (s *Share) Shrink(n int) {
+func (s *QueuedShare) Shrink(n int) {
 	s.Share.Shrink(n)
 	if extra := s.admitted - int64(n); extra > 0 {
 		s.admitted -= extra
@@ -102,4 +100,4 @@ func (s *Share) Shrink(n int) {
 }
 
 // Close releases all bytes. The share may be used again.
-func (s *Share) Close() { s.Shrink(0) }
+func (s *QueuedShare) Close() { s.Shrink(0) }
