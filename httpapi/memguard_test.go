@@ -17,14 +17,13 @@ import (
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/memguard"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // withHeap returns a Config in which clients have so many bytes, by the limiter's estimates.
 func withHeap(bytes int) httpapi.Config {
-	return httpapi.Config{Admission: admission.Limits{Memory: memguard.New(bytes, func() memguard.Sample { return memguard.Sample{} }, zerolog.Nop())}}
+	return httpapi.Config{Admission: admission.Limits{Memory: admission.NewMemoryGuard(bytes, func() admission.MemorySample { return admission.MemorySample{} }, zerolog.Nop())}}
 }
 
 func TestWaitersAreRejectedWithoutMemory(t *testing.T) {

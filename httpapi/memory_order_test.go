@@ -22,7 +22,6 @@ import (
 	"github.com/witan-kv/witan/httpapi/gateway"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/internal/memguard"
 	"github.com/witan-kv/witan/internal/simtest"
 )
 
@@ -75,7 +74,7 @@ func (s *fullServer) fill(t *testing.T) {
 			break
 		}
 	}
-	for guard := s.config.Admission.Memory; guard.Admit(memguard.NewWaiter, 0, 0); {
+	for guard := s.config.Admission.Memory; guard.Admit(admission.NewWaiter, 0, 0); {
 		guard.Add(1 << 10)
 	}
 }

@@ -20,7 +20,6 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/admin"
-	"github.com/witan-kv/witan/httpapi/internal/backupslot"
 	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/clusterreport"
@@ -143,7 +142,7 @@ type Server struct {
 	bodies  httpserver.Receiver
 	pauses  *clientconn.Pauses
 	limiter *admission.Limiter
-	backups *backupslot.Slots
+	backups *admission.BackupSlots
 	meter   *usageapi.Meter
 	memory  *budget.Budget // for large request bodies and responses
 
@@ -211,7 +210,7 @@ func newServer(c Config) *Server {
 	c.Admission.WatchKeyBytes = cmp.Or(c.Admission.WatchKeyBytes, int(memory.Limit()-memory.Limit()/4)) // what Take can get
 	s.limiter = admission.New(c.Admission)
 	s.bodies.Waiting = s.limiter
-	s.backups = backupslot.New(s.limiter, c.Limits.WriteTimeout)
+	s.backups = admission.NewBackupSlots(s.limiter, c.Limits.WriteTimeout)
 	s.longPolls = longpoll.New(longpoll.Config{
 		Count:         s.limiter.CountParked,
 		Takes:         func(r *http.Request) bool { return v2api.IsPlainWatch(r) || v2api.IsSettingsWait(r) },

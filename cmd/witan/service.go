@@ -17,7 +17,6 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/httpapi/tracing"
-	"github.com/witan-kv/witan/internal/memguard"
 )
 
 // drainTime is how long requests in progress may take during shutdown.
@@ -27,10 +26,10 @@ const drainTime = 5 * time.Second
 type service struct {
 	cfg         *config.Config // validated
 	log         zerolog.Logger
-	observer    *observe.Observer // set by startObserver
-	credentials *credentials      // set by openTLS
-	memoryGuard *memguard.Guard   // set by serve
-	resolver    *net.Resolver     // for --discovery-srv; nil except in tests
+	observer    *observe.Observer      // set by startObserver
+	credentials *credentials           // set by openTLS
+	memoryGuard *admission.MemoryGuard // set by serve
+	resolver    *net.Resolver          // for --discovery-srv; nil except in tests
 }
 
 // serve runs a member or a gateway. It returns nil when ctx ends.
@@ -41,7 +40,7 @@ func (s *service) serve(ctx context.Context) error {
 		return err
 	}
 	defer stopObserver()
-	s.memoryGuard = memguard.New(int(memlimit.MaxHeap(s.cfg.MemoryBytes)), memguard.ReadRuntime, s.log)
+	s.memoryGuard = admission.NewMemoryGuard(int(memlimit.MaxHeap(s.cfg.MemoryBytes)), admission.ReadRuntime, s.log)
 	s.observer.Register(s.memoryGuard)
 	grpcLog.to.Store(new(s.log))
 	if s.cfg.IsGateway() {

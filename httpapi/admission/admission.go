@@ -12,7 +12,6 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/apierror"
-	"github.com/witan-kv/witan/internal/memguard"
 )
 
 // Limits are the bounds of one server. 0 means no bound.
@@ -27,7 +26,7 @@ type Limits struct {
 	WatchKeyBytes int // the memory that the long keys of watches can get
 
 	// Memory rejects watches, gRPC connections and bursts of requests before the process runs out of memory. It may be nil.
-	Memory *memguard.Guard
+	Memory *MemoryGuard
 }
 
 // Limiter applies Limits. It is safe for concurrent use.

@@ -10,15 +10,15 @@ import (
 // megabytes of memory, and keeps disk space from being reclaimed.
 const maxBackups = 2
 
-// OpenBackup counts a backup or snapshot. Unless it rejects, CloseBackup must follow.
-func (l *Limiter) OpenBackup() *apierror.Error {
+// openBackup counts a backup or snapshot. Unless it rejects, closeBackup must follow.
+func (l *Limiter) openBackup() *apierror.Error {
 	if l.backups.Add(1) > maxBackups {
-		l.CloseBackup()
+		l.closeBackup()
 		return apierror.Newf(apierror.Unavailable,
 			"%d backups of this member are being made already; try another member, or again later", maxBackups).Retry(time.Minute)
 	}
 	return nil
 }
 
-// CloseBackup ends what OpenBackup has begun.
-func (l *Limiter) CloseBackup() { l.backups.Add(-1) }
+// closeBackup ends what openBackup has begun.
+func (l *Limiter) closeBackup() { l.backups.Add(-1) }

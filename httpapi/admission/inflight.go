@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/apierror"
-	"github.com/witan-kv/witan/internal/memguard"
 )
 
 // Requests in flight pile up when a client starts thousands at once, or while the cluster stalls. By default only
@@ -61,7 +60,7 @@ func (l load) memory() int { return l.bytes + l.connections*connectionBytes }
 type inFlight struct {
 	limit, addressLimit int // of requests; 0 means none
 	slotBytes           int
-	guard               *memguard.Guard
+	guard               *MemoryGuard
 
 	mu        sync.Mutex // only guard's lock is taken under it
 	total     load
@@ -112,7 +111,7 @@ func (f *inFlight) tryEnter(address string, more load) verdict {
 		return overAddressLimit
 	case exceeds(f.total.requests+more.requests, f.limit):
 		return overLimit
-	case !f.isAllowedLocked(held, more) && !f.guard.Admit(memguard.Burst, more.bytes+held.memory()/burstFactor, 0):
+	case !f.isAllowedLocked(held, more) && !f.guard.Admit(Burst, more.bytes+held.memory()/burstFactor, 0):
 		return overMemory
 	}
 	f.countLocked(address, held, more)

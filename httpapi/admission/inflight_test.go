@@ -6,8 +6,6 @@ import (
 	"testing"
 
 	"github.com/rs/zerolog"
-
-	"github.com/witan-kv/witan/internal/memguard"
 )
 
 var (
@@ -18,7 +16,7 @@ var (
 
 // withHeap returns the counter of a server whose waiting clients hold so much of its heap.
 func withHeap(heap, waiting int) *inFlight {
-	guard := memguard.New(heap, func() memguard.Sample { return memguard.Sample{} }, zerolog.Nop())
+	guard := NewMemoryGuard(heap, func() MemorySample { return MemorySample{} }, zerolog.Nop())
 	guard.Add(waiting)
 	return newInFlight(Limits{Memory: guard})
 }

@@ -4,10 +4,9 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/apierror"
-	"github.com/witan-kv/witan/internal/memguard"
 )
 
-// Estimates of memory, which count until the next garbage collection. They are on the low side; see package memguard.
+// Estimates of memory, which count until the next garbage collection. They are on the low side; see MemoryGuard.
 const (
 	parkedBytes     = 5 << 10  // a request in package longpoll
 	handlerBytes    = 12 << 10 // a request that waits in its handler, without its connection
@@ -39,7 +38,7 @@ const (
 // claim is what a request holds of the pools while it is open, and its priority when memory is short.
 type claim struct {
 	holds    tally
-	priority memguard.Priority
+	priority Priority
 	load     load // of a request in flight, which holds nothing of the pools
 }
 
@@ -48,24 +47,24 @@ type claim struct {
 func claimOf(method string) claim {
 	switch method {
 	case "/etcdserverpb.Lease/LeaseKeepAlive":
-		return claim{holds: tally{keepAlives: 1, memory: streamBytes}, priority: memguard.Renewal}
+		return claim{holds: tally{keepAlives: 1, memory: streamBytes}, priority: Renewal}
 	case "/etcdserverpb.Watch/Watch":
-		return claim{holds: tally{streams: 1, memory: streamBytes}, priority: memguard.NewWaiter}
+		return claim{holds: tally{streams: 1, memory: streamBytes}, priority: NewWaiter}
 	case "/grpc.health.v1.Health/Watch": // a client that checks health this way does not use a connection without it
-		return claim{holds: tally{watches: 1, healthWatches: 1, memory: handlerBytes}, priority: memguard.Connection}
+		return claim{holds: tally{watches: 1, healthWatches: 1, memory: handlerBytes}, priority: Connection}
 	}
-	return claim{holds: tally{watches: 1, memory: handlerBytes}, priority: memguard.NewWaiter}
+	return claim{holds: tally{watches: 1, memory: handlerBytes}, priority: NewWaiter}
 }
 
 // heldAt returns the memory for which a client must leave a share to others when it asks with priority p. Watch streams
 // count only against new waiters. Otherwise, a gateway that carries many would lose the reserves for all of its clients.
-func (t *tally) heldAt(p memguard.Priority) int {
+func (t *tally) heldAt(p Priority) int {
 	switch p {
-	case memguard.AddedWatch:
+	case AddedWatch:
 		return t[watches] * watchBytes
-	case memguard.Renewal:
+	case Renewal:
 		return t[keepAlives] * streamBytes
-	case memguard.Connection:
+	case Connection:
 		return t[healthWatches] * handlerBytes
 	default:
 		return t[memory]
@@ -84,7 +83,7 @@ func (s *shares) checkMemoryLocked(connection, address tally, c claim) *apierror
 	rejected := apierror.New(apierror.Unavailable, "this server has no memory for more waiting clients: --memory-limit; "+
 		"nothing was done, ask another member or send the request again later").Retry(time.Second)
 	// An idle connection costs almost as much as a waiting one.
-	rejected.Disconnect = c.priority == memguard.NewWaiter && connection == (tally{})
+	rejected.Disconnect = c.priority == NewWaiter && connection == (tally{})
 	return rejected
 }
 
@@ -102,7 +101,7 @@ func (l *Limiter) OpenConnection(remote string) (release func(), ok bool) {
 	defer s.mu.Unlock()
 	withoutWaiters := s.grpcByAddress[address] - s.byAddress[address][connections]
 	forCalls := min(max(withoutWaiters-fewConnections, 0)*connectionBytes, maxCallReserve)
-	if !s.guard.Admit(memguard.Connection, connectionBytes+forCalls, s.socketsLocked()) {
+	if !s.guard.Admit(Connection, connectionBytes+forCalls, s.socketsLocked()) {
 		return nil, false
 	}
 	s.countConnectionLocked(address, 1)

@@ -5,7 +5,6 @@ import (
 	"sync"
 
 	"github.com/witan-kv/witan/internal/apierror"
-	"github.com/witan-kv/witan/internal/memguard"
 )
 
 // A pool is something that watches hold without a time limit, and of which a server has only so much.
@@ -58,7 +57,7 @@ func withReserve(limit int) int { return limit + min(limit/streamFactor, math.Ma
 type shares struct {
 	limit tally // as configured; 0 means no bound
 	size  tally // limit, and for watches and streams the reserve above it
-	guard *memguard.Guard
+	guard *MemoryGuard
 
 	mu    sync.Mutex // only guard's lock is taken under it
 	total tally
@@ -158,7 +157,7 @@ func (l *Limiter) StreamOf(remote string) Stream { return Stream{shares: &l.shar
 // Open counts a watch whose keys take so many bytes of the memory budget. Unless it rejects, Close must follow.
 func (s *Stream) Open(bytes int) *apierror.Error {
 	want := tally{watches: 1, keyBytes: bytes, memory: watchBytes}
-	rejected := s.shares.take(s.remote, s.held, claim{holds: want, priority: memguard.AddedWatch})
+	rejected := s.shares.take(s.remote, s.held, claim{holds: want, priority: AddedWatch})
 	if rejected == nil {
 		s.held.add(want, 1)
 	}

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
-	"github.com/witan-kv/witan/httpapi/internal/backupslot"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/store"
@@ -115,7 +115,7 @@ func (s *Server) handleBackup(w http.ResponseWriter, r *http.Request) {
 // limit applies to each chunk.
 type backupWriter struct {
 	w       io.Writer
-	slot    *backupslot.Slot
+	slot    *admission.BackupSlot
 	written int64
 }
 

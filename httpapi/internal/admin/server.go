@@ -11,8 +11,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/internal/access"
-	"github.com/witan-kv/witan/httpapi/internal/backupslot"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/password"
 	"github.com/witan-kv/witan/internal/v3kv"
@@ -70,8 +70,8 @@ type Config struct {
 	Failures  *reply.Reporter
 	Guard     *access.Guard
 	Passwords *password.Checker
-	Backups   *backupslot.Slots // counts the backups that this member serves
-	ClusterID []string          // the value of X-Etcd-Cluster-Id, shared by all responses
+	Backups   *admission.BackupSlots // counts the backups that this member serves
+	ClusterID []string               // the value of X-Etcd-Cluster-Id, shared by all responses
 
 	// These are the fields of httpapi.Config.
 	AuthGuest  string

@@ -25,7 +25,6 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/relay"
 	"github.com/witan-kv/witan/httpapi/observe"
-	"github.com/witan-kv/witan/internal/memguard"
 )
 
 const (
@@ -71,10 +70,10 @@ type Config struct {
 	Memory   *budget.Budget
 	Pauses   *clientconn.Pauses
 
-	Limits    httpserver.Limits // from Limits.WithDefaults
-	BodyGrace time.Duration     // see httpserver.Receiver
-	Heap      *memguard.Guard   // tells the pacer how much memory is free
-	Gateway   bool              // the responses come from members
+	Limits    httpserver.Limits      // from Limits.WithDefaults
+	BodyGrace time.Duration          // see httpserver.Receiver
+	Heap      *admission.MemoryGuard // tells the pacer how much memory is free
+	Gateway   bool                   // the responses come from members
 }
 
 // Server serves the gRPC connections of a process. It is safe for concurrent use.

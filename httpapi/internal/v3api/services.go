@@ -15,7 +15,6 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/internal/access"
-	"github.com/witan-kv/witan/httpapi/internal/backupslot"
 	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpb"
@@ -73,8 +72,8 @@ type Config struct {
 	Watches               *admission.Limiter // counts the watches of this member
 	WatchProgressInterval time.Duration      // of progress_notify; 0 means ten minutes
 
-	Backups *backupslot.Slots // counts the backups that this member serves
-	Convert SnapshotConverter // nil sends the backup itself
+	Backups *admission.BackupSlots // counts the backups that this member serves
+	Convert SnapshotConverter      // nil sends the backup itself
 }
 
 // Services are the v3 services of one member. They are safe for concurrent use.

@@ -14,8 +14,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/internal/access"
-	"github.com/witan-kv/witan/httpapi/internal/backupslot"
 	"github.com/witan-kv/witan/internal/buildinfo"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/backup"
@@ -48,7 +48,7 @@ func (s maintenanceService) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenanc
 	if err = out.writeBackup(ctx, b, s.config.Convert); err == nil {
 		err = out.finish()
 	}
-	if errors.Is(err, backupslot.ErrTaken) || err != nil && errors.Is(context.Cause(ctx), errSnapshotStalled) {
+	if errors.Is(err, admission.ErrSlotTaken) || err != nil && errors.Is(context.Cause(ctx), errSnapshotStalled) {
 		err = errSnapshotStalled
 	}
 	switch {
@@ -84,7 +84,7 @@ func (s maintenanceService) openBackup(stream grpc.ServerStream) (*store.Backup,
 // message but the last, because some clients stop reading there.
 type snapshotWriter struct {
 	stream  pb.Maintenance_SnapshotServer
-	slot    *backupslot.Slot
+	slot    *admission.BackupSlot
 	header  *pb.ResponseHeader // nil after the first message
 	pending []byte
 	sent    int64

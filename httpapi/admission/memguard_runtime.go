@@ -1,16 +1,16 @@
-package memguard
+package admission
 
 import "runtime/metrics"
 
-// Sample is a measurement of the process.
-type Sample struct {
+// MemorySample is a measurement of the process.
+type MemorySample struct {
 	Cycle uint64 // the number of garbage collections so far
 	Bytes int    // what the last one could not free
 }
 
 // ReadRuntime measures the live heap, the stacks and the runtime's own structures. The resident size would also count
 // garbage, which fills the heap up to its limit on any busy member.
-func ReadRuntime() Sample {
+func ReadRuntime() MemorySample {
 	values := []metrics.Sample{
 		{Name: "/gc/cycles/total:gc-cycles"},
 		{Name: "/gc/heap/live:bytes"},
@@ -20,7 +20,7 @@ func ReadRuntime() Sample {
 		{Name: "/memory/classes/other:bytes"},
 	}
 	metrics.Read(values)
-	s := Sample{Cycle: values[0].Value.Uint64()}
+	s := MemorySample{Cycle: values[0].Value.Uint64()}
 	for _, v := range values[1:] {
 		s.Bytes += int(v.Value.Uint64())
 	}

@@ -1,4 +1,4 @@
-package memguard
+package admission
 
 import (
 	"runtime"
@@ -10,8 +10,8 @@ import (
 
 const mib = 1 << 20
 
-// fill admits clients of 1 MiB until one is rejected, and returns their number.
-func fill(g *Guard, p Priority, sockets int) (n int) {
+// fillGuard admits clients of 1 MiB until one is rejected, and returns their number.
+func fillGuard(g *MemoryGuard, p Priority, sockets int) (n int) {
 	for ; n < 1000 && g.Admit(p, mib, sockets); n++ {
 		g.Add(mib)
 	}
@@ -19,9 +19,9 @@ func fill(g *Guard, p Priority, sockets int) (n int) {
 }
 
 func TestGuard(t *testing.T) {
-	var process Sample
+	var process MemorySample
 	var log strings.Builder
-	g := New(192*mib, func() Sample { return process }, zerolog.New(&log))
+	g := NewMemoryGuard(192*mib, func() MemorySample { return process }, zerolog.New(&log))
 	for _, step := range []struct {
 		name     string
 		measured int // MiB after a new collection, or 0 without one
@@ -41,11 +41,11 @@ func TestGuard(t *testing.T) {
 		{name: "a full heap still admits a few", measured: 900, leave: 177, priority: NewWaiter, want: 32},
 	} {
 		if step.measured > 0 {
-			process = Sample{Cycle: process.Cycle + 1, Bytes: step.measured * mib}
+			process = MemorySample{Cycle: process.Cycle + 1, Bytes: step.measured * mib}
 			g.sampledAt = g.sampledAt.Add(-sampleInterval)
 		}
 		g.Add(-step.leave * mib)
-		if got := fill(g, step.priority, step.sockets); got != step.want {
+		if got := fillGuard(g, step.priority, step.sockets); got != step.want {
 			t.Fatalf("%s: admitted %d, want %d", step.name, got, step.want)
 		}
 	}
@@ -56,7 +56,7 @@ func TestGuard(t *testing.T) {
 
 func TestABurstDoesNotHideRejectedConnections(t *testing.T) {
 	var log strings.Builder
-	g := New(100*mib, func() Sample { return Sample{} }, zerolog.New(&log))
+	g := NewMemoryGuard(100*mib, func() MemorySample { return MemorySample{} }, zerolog.New(&log))
 	g.Admit(Burst, 200*mib, 0)
 	g.Admit(Connection, 200*mib, 0)
 	if got := log.String(); !strings.Contains(got, "requests in flight") || !strings.Contains(got, "waiting clients") {
@@ -65,7 +65,7 @@ func TestABurstDoesNotHideRejectedConnections(t *testing.T) {
 }
 
 func TestFree(t *testing.T) {
-	g := New(100*mib, func() Sample { return Sample{Cycle: 1, Bytes: 20 * mib} }, zerolog.Nop())
+	g := NewMemoryGuard(100*mib, func() MemorySample { return MemorySample{Cycle: 1, Bytes: 20 * mib} }, zerolog.Nop())
 	for _, step := range []struct{ add, want int }{{0, 80}, {30, 50}, {60, 0}, {-90, 80}} {
 		g.Add(step.add * mib)
 		if got := g.Free(); got != step.want*mib {
@@ -87,7 +87,7 @@ func TestReadRuntimeIgnoresGarbage(t *testing.T) {
 
 // A burst has no guaranteed part, and takes none of the waiting clients' part.
 func TestBursts(t *testing.T) {
-	g := New(192*mib, func() Sample { return Sample{Cycle: 1, Bytes: 20 * mib} }, zerolog.Nop())
+	g := NewMemoryGuard(192*mib, func() MemorySample { return MemorySample{Cycle: 1, Bytes: 20 * mib} }, zerolog.Nop())
 	admitted := 0
 	for ; admitted < 1000 && g.Admit(Burst, mib, 0); admitted++ {
 		g.AddRequests(mib)
@@ -96,7 +96,7 @@ func TestBursts(t *testing.T) {
 		t.Errorf("admitted %d requests, want 76", admitted)
 	}
 	g.AddRequests(900 * mib)
-	if got := fill(g, NewWaiter, 0); got != 32 {
+	if got := fillGuard(g, NewWaiter, 0); got != 32 {
 		t.Errorf("admitted %d waiters, want 32", got)
 	}
 }

@@ -1,12 +1,4 @@
-// Package memguard decides whether a process has enough memory for another long-lived client, or for a burst of requests.
-//
-// A fixed number of clients would not do. Their cost varies tenfold with the protocol, and they share the heap with
-// caches whose size depends on the data. A measurement alone would not do either, because the live heap is known only
-// after a garbage collection, and thousands of clients can arrive between two collections.
-//
-// A Guard therefore takes the last measurement, and corrects it by estimates for the clients that have come and gone
-// since. A low estimate does no harm, because the heap's soft limit then triggers the next collection.
-package memguard
+package admission
 
 import (
 	"sync"
@@ -15,6 +7,15 @@ import (
 
 	"github.com/rs/zerolog"
 )
+
+// This file decides whether a process has enough memory for another long-lived client, or for a burst of requests.
+//
+// A fixed number of clients would not do. Their cost varies tenfold with the protocol, and they share the heap with
+// caches whose size depends on the data. A measurement alone would not do either, because the live heap is known only
+// after a garbage collection, and thousands of clients can arrive between two collections.
+//
+// A MemoryGuard therefore takes the last measurement, and corrects it by estimates for the clients that have come and gone
+// since. A low estimate does no harm, because the heap's soft limit then triggers the next collection.
 
 // Priority orders requests for memory. When memory runs short, they are rejected in this order. Ordinary requests ask
 // only when very many are in flight, because they are short-lived.
@@ -51,10 +52,10 @@ const (
 	sampleBytes    = 256 << 10
 )
 
-// Guard is safe for concurrent use. A nil Guard admits everything.
-type Guard struct {
+// MemoryGuard is safe for concurrent use. A nil MemoryGuard admits everything.
+type MemoryGuard struct {
 	limit   int
-	measure func() Sample
+	measure func() MemorySample
 	full    atomic.Bool // the limit was exceeded at the last Add
 
 	// Each writes at most a line a minute. A gRPC connection is closed without a reason, so a burst must not hide its line.
@@ -73,9 +74,9 @@ type Guard struct {
 	rejectedAt time.Time
 }
 
-// New returns a Guard for a heap that may grow to limit bytes. Outside tests, measure is ReadRuntime.
-func New(limit int, measure func() Sample, log zerolog.Logger) *Guard {
-	return &Guard{limit: limit, measure: measure, burstLog: oncePerMinute(log), clientLog: oncePerMinute(log)}
+// NewMemoryGuard returns a MemoryGuard for a heap that may grow to limit bytes. Outside tests, measure is ReadRuntime.
+func NewMemoryGuard(limit int, measure func() MemorySample, log zerolog.Logger) *MemoryGuard {
+	return &MemoryGuard{limit: limit, measure: measure, burstLog: oncePerMinute(log), clientLog: oncePerMinute(log)}
 }
 
 func oncePerMinute(log zerolog.Logger) zerolog.Logger {
@@ -84,7 +85,7 @@ func oncePerMinute(log zerolog.Logger) zerolog.Logger {
 
 // Admit reports whether bytes are free beside the given number of sockets. The caller then calls Add, or
 // AddRequests for a Burst.
-func (g *Guard) Admit(p Priority, bytes, sockets int) bool {
+func (g *MemoryGuard) Admit(p Priority, bytes, sockets int) bool {
 	if g == nil {
 		return true
 	}
@@ -108,7 +109,7 @@ func (g *Guard) Admit(p Priority, bytes, sockets int) bool {
 }
 
 // Add counts the estimate for a client that has come, or with negative bytes for one that has gone.
-func (g *Guard) Add(bytes int) {
+func (g *MemoryGuard) Add(bytes int) {
 	if g == nil {
 		return
 	}
@@ -120,7 +121,7 @@ func (g *Guard) Add(bytes int) {
 }
 
 // AddRequests is Add for requests in flight. They do not use up what is guaranteed to clients.
-func (g *Guard) AddRequests(bytes int) {
+func (g *MemoryGuard) AddRequests(bytes int) {
 	if g == nil {
 		return
 	}
@@ -130,18 +131,18 @@ func (g *Guard) AddRequests(bytes int) {
 	g.requests += bytes
 }
 
-// Limit returns how far the heap may grow. A nil Guard knows of no limit, and returns 0.
-func (g *Guard) Limit() int {
+// Limit returns how far the heap may grow. A nil MemoryGuard knows of no limit, and returns 0.
+func (g *MemoryGuard) Limit() int {
 	if g == nil {
 		return 0
 	}
 	return g.limit
 }
 
-func (g *Guard) usedLocked() int { return g.rest + g.clients + g.requests }
+func (g *MemoryGuard) usedLocked() int { return g.rest + g.clients + g.requests }
 
-// Free estimates how far the heap may still grow. A nil Guard knows of no free memory.
-func (g *Guard) Free() int {
+// Free estimates how far the heap may still grow. A nil MemoryGuard knows of no free memory.
+func (g *MemoryGuard) Free() int {
 	if g == nil {
 		return 0
 	}
@@ -153,9 +154,9 @@ func (g *Guard) Free() int {
 
 // guaranteed returns what clients may hold in any case. A compaction or a large response can fill the heap for a
 // moment, and rejecting a few clients would not help then.
-func (g *Guard) guaranteed() int { return g.limit / 6 }
+func (g *MemoryGuard) guaranteed() int { return g.limit / 6 }
 
-func (g *Guard) sampleLocked() {
+func (g *MemoryGuard) sampleLocked() {
 	estimates := g.clients + g.requests
 	drift := estimates - g.sampledEstimates
 	if max(drift, -drift) < sampleBytes && time.Since(g.sampledAt) < sampleInterval {

@@ -1,4 +1,4 @@
-package memguard
+package admission
 
 import (
 	"net"
@@ -10,7 +10,7 @@ const httpConnectionBytes = 20 << 10
 
 // LimitKeepAlive counts the connections of s. While the heap is full, each response closes its connection, so that idle
 // connections cannot pile up. Unlike closing those directly, that never cuts off a request. Call it before s serves.
-func (g *Guard) LimitKeepAlive(s *http.Server) {
+func (g *MemoryGuard) LimitKeepAlive(s *http.Server) {
 	if g == nil {
 		return
 	}

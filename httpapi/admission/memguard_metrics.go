@@ -1,4 +1,4 @@
-package memguard
+package admission
 
 import (
 	"math"
@@ -15,13 +15,13 @@ var (
 )
 
 // Describe implements prometheus.Collector.
-func (g *Guard) Describe(to chan<- *prometheus.Desc) {
+func (g *MemoryGuard) Describe(to chan<- *prometheus.Desc) {
 	to <- rejectionsDesc
 	to <- rejectionAgeDesc
 }
 
 // Collect implements prometheus.Collector.
-func (g *Guard) Collect(to chan<- prometheus.Metric) {
+func (g *MemoryGuard) Collect(to chan<- prometheus.Metric) {
 	g.mu.Lock()
 	rejections, age := g.rejections, time.Since(g.rejectedAt).Seconds()
 	g.mu.Unlock()
