@@ -47,8 +47,9 @@ func (g *Gateway) showEndpoints(w http.ResponseWriter, _ *http.Request) {
 
 // showReady serves /readyz: whether clients should be sent to this gateway, and if not, why.
 func (g *Gateway) showReady(w http.ResponseWriter, r *http.Request) {
-	httpserver.WriteProbe(w, r,
-		httpserver.Require("shutdown", !g.drainer.Draining() && g.closing.Err() == nil, "the gateway is shutting down"),
-		httpserver.Require("members", !g.endpoints.empty(), "no member is known yet"),
+	serving := !g.drainer.Draining() && g.closing.Err() == nil
+	httpserver.ServeProbe(w, r,
+		httpserver.Check{Name: "shutdown", Failure: httpserver.Unless(serving, "the gateway is shutting down")},
+		httpserver.Check{Name: "members", Failure: httpserver.Unless(!g.endpoints.empty(), "no member is known yet")},
 	)
 }

@@ -3,5 +3,5 @@
 //
 // [New] builds the http.Server with its [Limits]. [Receiver], [Hosts], [CORS], [Allow] and
 // [Drainer] act on a request before its handler. [NextParameter] parses parameters, and
-// [WriteProbe] responds to health checks.
+// [ServeProbe] responds to health checks.
 package httpserver

@@ -11,7 +11,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/httpapi/internal/probe"
+	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/internal/v3kv"
 )
@@ -42,7 +42,7 @@ func (s *Server) handleHealth(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	excluded := query["exclude"]
 	readOnly := s.backend.ReadOnly()
-	if readOnly && (probe.FromKubelet(r) || probe.MayKill(r) && query.Has("serializable")) {
+	if readOnly && (httpserver.FromKubelet(r) || httpserver.MayKill(r) && query.Has("serializable")) {
 		excluded = append(excluded, pb.AlarmType_NOSPACE.String())
 	}
 	if readOnly && !slices.Contains(excluded, pb.AlarmType_NOSPACE.String()) {
@@ -50,7 +50,7 @@ func (s *Server) handleHealth(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	// The removal may need this member's vote, so a probe that could restart the member passes.
-	if s.backend.Leaving() && query.Get("serializable") != "true" && !probe.FromKubelet(r) {
+	if s.backend.Leaving() && query.Get("serializable") != "true" && !httpserver.FromKubelet(r) {
 		http.Error(w, `{"health":"false","reason":"`+beingRemoved+`"}`, http.StatusServiceUnavailable)
 		return
 	}

@@ -8,10 +8,10 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/httpapi/internal/probe"
+	"github.com/witan-kv/witan/httpapi/httpserver"
 )
 
-// readiness has the probe.Check.Failure of each condition of a member's /readyz.
+// readiness has the httpserver.Check.Failure of each condition of a member's /readyz.
 type readiness struct {
 	shutdown, started, leader, quorum, disk, corruption, learner func() string
 
@@ -20,16 +20,16 @@ type readiness struct {
 
 // serve responds to /readyz and its checks. A learner is ready, because it serves all requests.
 func (c *readiness) serve(w http.ResponseWriter, r *http.Request) {
-	probe.Serve(w, r,
-		probe.Check{Name: "shutdown", Failure: c.shutdown},
-		probe.Check{Name: "started", Failure: c.started, PartOf: probe.LinearizableRead},
-		probe.Check{Name: "leader", Failure: c.leader, PartOf: probe.LinearizableRead},
-		probe.Check{Name: "quorum", Failure: c.quorum, PartOf: probe.LinearizableRead},
-		probe.Check{Name: "disk", Failure: c.disk, Optional: probe.MayKill(r)},
-		probe.Check{Name: "staying", Failure: probe.Unless(!c.leaving, beingRemoved), Optional: probe.MayKill(r), Quiet: true},
-		probe.Check{Name: probe.DataCorruption, Failure: c.corruption, Quiet: true},
-		probe.Check{Name: probe.NonLearner, Failure: c.learner, Optional: true, Quiet: true},
-		probe.Check{Name: probe.SerializableRead, Failure: probe.Pass, Quiet: true}, // a member whose store fails exits
+	httpserver.ServeProbe(w, r,
+		httpserver.Check{Name: "shutdown", Failure: c.shutdown},
+		httpserver.Check{Name: "started", Failure: c.started, PartOf: httpserver.LinearizableRead},
+		httpserver.Check{Name: "leader", Failure: c.leader, PartOf: httpserver.LinearizableRead},
+		httpserver.Check{Name: "quorum", Failure: c.quorum, PartOf: httpserver.LinearizableRead},
+		httpserver.Check{Name: "disk", Failure: c.disk, Optional: httpserver.MayKill(r)},
+		httpserver.Check{Name: "staying", Failure: httpserver.Unless(!c.leaving, beingRemoved), Optional: httpserver.MayKill(r), Quiet: true},
+		httpserver.Check{Name: httpserver.DataCorruption, Failure: c.corruption, Quiet: true},
+		httpserver.Check{Name: httpserver.NonLearner, Failure: c.learner, Optional: true, Quiet: true},
+		httpserver.Check{Name: httpserver.SerializableRead, Failure: httpserver.Pass, Quiet: true}, // a member whose store fails exits
 	)
 }
 
@@ -37,18 +37,18 @@ func (c *readiness) serve(w http.ResponseWriter, r *http.Request) {
 func (s *Server) handleReady(w http.ResponseWriter, r *http.Request) {
 	_, hasLeader := s.backend.Leader()
 	c := readiness{
-		shutdown: probe.Unless(!s.config.ShuttingDown(), "the server is shutting down"),
-		started:  probe.Unless(s.backend.CaughtUp(), "the member has not caught up with its cluster since it started"),
-		leader:   probe.Unless(hasLeader, "the cluster has no leader"),
+		shutdown: httpserver.Unless(!s.config.ShuttingDown(), "the server is shutting down"),
+		started:  httpserver.Unless(s.backend.CaughtUp(), "the member has not caught up with its cluster since it started"),
+		leader:   httpserver.Unless(hasLeader, "the cluster has no leader"),
 		quorum: func() string {
 			if err := s.healthy(r.Context()); err != nil {
 				return "no quorum: " + strings.ReplaceAll(err.Error(), "\n", "; ")
 			}
 			return ""
 		},
-		disk:       probe.Unless(!s.backend.ReadOnly(), lowDisk),
-		corruption: probe.Unless(s.alarm(nil) != pb.AlarmType_CORRUPT.String(), "alarm activated: CORRUPT"),
-		learner:    probe.Unless(!s.isLearner() && !s.awaitsVote(r), "not supported for learner"),
+		disk:       httpserver.Unless(!s.backend.ReadOnly(), lowDisk),
+		corruption: httpserver.Unless(s.alarm(nil) != pb.AlarmType_CORRUPT.String(), "alarm activated: CORRUPT"),
+		learner:    httpserver.Unless(!s.isLearner() && !s.awaitsVote(r), "not supported for learner"),
 		leaving:    s.backend.Leaving(),
 	}
 	c.serve(w, r)
@@ -61,7 +61,7 @@ func (s *Server) isLearner() bool {
 // awaitsVote reports whether some group has yet to apply the member's promotion. Status reads the disk, so only a
 // request that names the check pays for it.
 func (s *Server) awaitsVote(r *http.Request) bool {
-	if !strings.Contains(r.URL.RequestURI(), probe.NonLearner) {
+	if !strings.Contains(r.URL.RequestURI(), httpserver.NonLearner) {
 		return false
 	}
 	status := s.backend.Status()

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/witan-kv/witan/httpapi/internal/probe"
+	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 )
@@ -22,23 +22,23 @@ func NeedsNoQuorum(r *http.Request) bool {
 	case rt.Starting == route.Unhealthy:
 		return query.Get("serializable") == "true"
 	case rt.Pattern == route.ReadyCheck:
-		return slices.Contains([]string{"shutdown", probe.SerializableRead, probe.DataCorruption}, probe.Single(r.URL.Path))
+		return slices.Contains([]string{"shutdown", httpserver.SerializableRead, httpserver.DataCorruption}, httpserver.SingleCheck(r.URL.Path))
 	}
-	return rt.Starting == route.NotReady && (slices.Contains(query["exclude"], probe.LinearizableRead) || slices.Contains(query["exclude"], "started"))
+	return rt.Starting == route.NotReady && (slices.Contains(query["exclude"], httpserver.LinearizableRead) || slices.Contains(query["exclude"], "started"))
 }
 
 // ServeStarting responds to /readyz and its checks, and to a request for /health that NeedsNoQuorum.
 // reason says what the member waits for.
 func ServeStarting(w http.ResponseWriter, r *http.Request, reason string) {
-	waits := probe.Unless(false, reason)
+	waits := httpserver.Unless(false, reason)
 	switch rt := route.Of(r); {
 	case rt.Starting == route.Unhealthy:
 		w.Header().Set(reply.HeaderContentType, "text/plain; charset=utf-8")
 		_, _ = io.WriteString(w, healthyBody)
 	case rt.Pattern == route.ReadyCheck:
-		c := readiness{shutdown: probe.Pass, corruption: probe.Pass, started: waits, leader: waits, quorum: waits, disk: waits, learner: waits}
+		c := readiness{shutdown: httpserver.Pass, corruption: httpserver.Pass, started: waits, leader: waits, quorum: waits, disk: waits, learner: waits}
 		c.serve(w, r)
 	default:
-		probe.Serve(w, r, probe.Check{Name: "started", Failure: waits, PartOf: probe.LinearizableRead})
+		httpserver.ServeProbe(w, r, httpserver.Check{Name: "started", Failure: waits, PartOf: httpserver.LinearizableRead})
 	}
 }

@@ -1,4 +1,4 @@
-package probe
+package httpserver
 
 import (
 	"context"
@@ -11,8 +11,8 @@ import (
 
 type metricsURL struct{}
 
-// AtMetricsURL marks the context of a request that has come to --listen-metrics-urls.
-func AtMetricsURL(ctx context.Context) context.Context {
+// atMetricsURL marks the context of a request that has come to --listen-metrics-urls.
+func atMetricsURL(ctx context.Context) context.Context {
 	return context.WithValue(ctx, metricsURL{}, true)
 }
 
