@@ -16,7 +16,6 @@ import (
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/observe"
-	"github.com/witan-kv/witan/httpapi/tracing"
 )
 
 // drainTime is how long requests in progress may take during shutdown.
@@ -77,7 +76,7 @@ func (s *service) startObserver() (stop func(), err error) {
 	settings := observe.Config{Logger: s.log, AccessLog: s.cfg.AccessLog, Version: version, Commit: commit}
 	stop = func() {}
 	if s.cfg.TraceEndpoint != "" {
-		settings.Tracer, stop, err = tracing.Start(tracing.Config{
+		settings.Tracer, stop, err = observe.StartTracing(observe.TracingConfig{
 			Endpoint: s.cfg.TraceEndpoint, SampleRatio: s.cfg.TraceSampleRatio, Instance: s.cfg.Name, Version: version, Logger: s.log,
 		})
 		if err != nil {

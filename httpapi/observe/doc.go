@@ -2,7 +2,7 @@
 //
 // A process has one [Observer]. It holds the Prometheus registry and the log
 // level, and wraps the HTTP handler to count, log and trace requests.
-// docs/monitoring.md describes the result.
+// [StartTracing] sends the spans to a collector. docs/monitoring.md describes the result.
 //
 // With the access log and tracing off, a request costs two clock readings and
 // one histogram update, and allocates nothing. All other request metrics,

@@ -1,4 +1,4 @@
-package tracing
+package observe
 
 import (
 	"io"
@@ -27,7 +27,7 @@ func TestOddVariables(t *testing.T) {
 		t.Run(tt.name+"="+tt.value, func(t *testing.T) {
 			t.Setenv(tt.name, tt.value)
 			var log strings.Builder
-			tracer, stop, err := Start(Config{Endpoint: collector.URL, SampleRatio: 1, Logger: zerolog.New(&log)})
+			tracer, stop, err := StartTracing(TracingConfig{Endpoint: collector.URL, SampleRatio: 1, Logger: zerolog.New(&log)})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -1,4 +1,4 @@
-package tracing
+package observe
 
 import (
 	"bytes"
@@ -18,6 +18,11 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
+// This file sends OpenTelemetry spans to a collector by OTLP over HTTP.
+//
+// Sampling and batching are the OpenTelemetry SDK's. The exporter is our own and
+// writes OTLP's JSON encoding, which needs none of OTLP's generated messages.
+
 const (
 	scopeName     = "github.com/witan-kv/witan"
 	exportTimeout = 10 * time.Second
@@ -25,8 +30,8 @@ const (
 	maxResponse   = 64 << 10 // bytes read of a collector's response
 )
 
-// Config says where spans go and which requests get one.
-type Config struct {
+// TracingConfig says where spans go and which requests get one.
+type TracingConfig struct {
 	// Endpoint is the collector's URL. Without a path, /v1/traces is used.
 	Endpoint string
 
@@ -40,10 +45,10 @@ type Config struct {
 	Logger zerolog.Logger
 }
 
-// Start returns a tracer whose spans are sent in batches in the background. When
+// StartTracing returns a tracer whose spans are sent in batches in the background. When
 // the collector is slow or down, spans are dropped: requests never wait for it.
 // stop sends what is left, for two seconds at most.
-func Start(c Config) (tracer trace.Tracer, stop func(), err error) {
+func StartTracing(c TracingConfig) (tracer trace.Tracer, stop func(), err error) {
 	endpoint, err := url.Parse(c.Endpoint)
 	if err != nil {
 		return nil, nil, fmt.Errorf("tracing: %w", err)

@@ -1,4 +1,4 @@
-package tracing
+package observe
 
 import (
 	"context"
@@ -26,7 +26,7 @@ func warnOfVariable(log zerolog.Logger, err error) {
 }
 
 // newResource describes the process. The variables win over c.
-func newResource(c Config) *resource.Resource {
+func newResource(c TracingConfig) *resource.Resource {
 	for item := range strings.SplitSeq(os.Getenv("OTEL_RESOURCE_ATTRIBUTES"), ",") {
 		if strings.TrimSpace(item) != "" && !strings.Contains(item, "=") {
 			warnOfVariable(c.Logger, fmt.Errorf("OTEL_RESOURCE_ATTRIBUTES: %q is not NAME=VALUE", item))
