@@ -17,17 +17,16 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/audit"
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/admin"
-	"github.com/witan-kv/witan/httpapi/internal/backupslot"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/clusterreport"
 	"github.com/witan-kv/witan/httpapi/internal/coordapi"
 	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/internal/services"
 	"github.com/witan-kv/witan/httpapi/internal/token"
 	"github.com/witan-kv/witan/httpapi/internal/usageapi"
@@ -36,7 +35,6 @@ import (
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/httpapi/password"
 	"github.com/witan-kv/witan/internal/apierror"
-	"github.com/witan-kv/witan/internal/buildinfo"
 )
 
 const (
@@ -64,13 +62,6 @@ type Config struct {
 	// MemoryLimit is how many bytes of memory the whole process may use, for
 	// the store, raft and clients together. 0 means 1 GiB.
 	MemoryLimit int64
-
-	// Version is the etcd version that /version claims, "major.minor.patch".
-	// Empty means 2.3.8.
-	Version string
-	// BackendVersion replaces Version by that of a Backend which has the method EtcdVersion, as
-	// *cluster.Node does.
-	BackendVersion bool
 
 	// CORS lists the origins whose browsers may read responses; "*" means all. Empty, the
 	// default, means none, as in etcd 2.3 (etcd 3.x allows all).
@@ -108,8 +99,8 @@ type Config struct {
 	// NoConsole turns off the console at /ui/.
 	NoConsole bool
 
-	// MaxKeyBytes and MaxKeyDepth limit the keys that can be written. 0 means the
-	// constants of these names.
+	// MaxKeyBytes and MaxKeyDepth limit the keys that can be written. They can only lower the
+	// store's limits, for which 0 stands.
 	MaxKeyBytes, MaxKeyDepth int
 
 	// Limits and Admission bound what clients may use (docs/limits.md).
@@ -151,7 +142,7 @@ type Server struct {
 	bodies  httpserver.Receiver
 	pauses  *clientconn.Pauses
 	limiter *admission.Limiter
-	backups *backupslot.Slots
+	backups *admission.BackupSlots
 	meter   *usageapi.Meter
 	memory  *budget.Budget // for large request bodies and responses
 
@@ -160,10 +151,9 @@ type Server struct {
 	started chan struct{}          // closed by Start
 	created time.Time
 
-	grpc      *grpcserver.Server
-	calls     atomic.Pointer[grpcserver.Handler] // set by Start
-	early     atomic.Pointer[earlyBackups]       // set by Opened
-	withoutV3 atomic.Bool                        // the Backend has no v3 key space
+	grpc  *grpcserver.Server
+	calls atomic.Pointer[grpcserver.Handler] // set by Start
+	early atomic.Pointer[earlyBackups]       // set by Opened
 
 	// Set by Start, for DNS and metrics.
 	uses     *coordapi.Server
@@ -196,7 +186,6 @@ func NewServer(b Backend, c Config) *Server {
 func newServer(c Config) *Server {
 	c.MaxValueBytes = cmp.Or(c.MaxValueBytes, defaultMaxValueBytes)
 	c.MaxBatchBytes = cmp.Or(c.MaxBatchBytes, defaultMaxBatchBytes)
-	c.Version = cmp.Or(c.Version, buildinfo.V2)
 	c.ElectionTimeout = cmp.Or(c.ElectionTimeout, time.Second)
 	if c.Now == nil {
 		c.Now = time.Now
@@ -219,9 +208,9 @@ func newServer(c Config) *Server {
 	s.cancelRequests, s.pauses = cancel, clientconn.WatchPauses(base)
 	handler := c.Observer.Wrap(http.HandlerFunc(s.serveHTTP))
 	c.Admission.WatchKeyBytes = cmp.Or(c.Admission.WatchKeyBytes, int(memory.Limit()-memory.Limit()/4)) // what Take can get
-	s.limiter = admission.New(c.Admission, nil)
+	s.limiter = admission.New(c.Admission)
 	s.bodies.Waiting = s.limiter
-	s.backups = backupslot.New(s.limiter, c.Limits.WriteTimeout)
+	s.backups = admission.NewBackupSlots(s.limiter, c.Limits.WriteTimeout)
 	s.longPolls = longpoll.New(longpoll.Config{
 		Count:         s.limiter.CountParked,
 		Takes:         func(r *http.Request) bool { return v2api.IsPlainWatch(r) || v2api.IsSettingsWait(r) },
@@ -235,7 +224,7 @@ func newServer(c Config) *Server {
 		IdleTimeout:   c.Limits.IdleTimeout,
 		Logger:        s.log,
 	})
-	s.http = httpserver.NewWithHTTP2(handler, base, c.Limits, s.log)
+	s.http = httpserver.New(handler, base, c.Limits, s.log)
 	clientconn.ConfigureServer(s.http)
 	c.Admission.Memory.LimitKeepAlive(s.http)
 	s.grpc = grpcserver.New(grpcserver.Config{
@@ -268,23 +257,20 @@ func (s *Server) Start(b Backend) {
 		Keys: keys.Backend(), DoFor: keys.DoFor, Member: b, MaxValueBytes: c.MaxValueBytes, Now: c.Now,
 	})
 	s.serving.Go(func() { registry.Run(s.closing) })
-	s.serving.Go(func() { v2api.KeepFresh(s.closing, b.Healthy, keys.Freshness(), registry.Freshness()) })
+	s.serving.Go(func() { rest.KeepFresh(s.closing, b.Healthy, keys.Freshness(), registry.Freshness()) })
 	s.uses = coordapi.New(keys.Backend(), coordapi.Config{
 		Unchecked: b, Failures: failures, ClusterID: clusterID, Memory: s.memory, MaxValueBytes: c.MaxValueBytes,
 		Guard: guard, MaxBatchBytes: c.MaxBatchBytes, WriteTimeout: c.Limits.WriteTimeout, Now: c.Now, Closing: s.closing,
 	})
 	administration := admin.New(b, admin.Config{
 		Logger: s.log, Failures: failures, ClusterID: clusterID, Guard: guard,
-		Passwords: passwords, Version: c.versionOf(b), AuthGuest: c.AuthGuest, ClusterKey: c.ClusterKey, Pprof: c.Pprof, NoConsole: c.NoConsole, Now: c.Now,
+		Passwords: passwords, AuthGuest: c.AuthGuest, ClusterKey: c.ClusterKey, Pprof: c.Pprof, NoConsole: c.NoConsole, Now: c.Now,
 		Backups:      s.backups,
 		ShuttingDown: func() bool { return s.drainer.Draining() || s.closing.Err() != nil },
 	})
 	reports := clusterreport.New(b, clusterreport.Config{ClusterID: clusterID, Guard: guard, Services: s.services, Local: s.local(guard)})
-	var usage route.Handlers
-	if m, ok := b.(usageapi.Member); ok {
-		usage = usageapi.New(m, usageapi.Config{Guard: guard, Failures: failures, Monitor: &s.meter.Monitor, Closing: s.closing}).Handlers()
-	}
-	s.router.Store(s.startedRouter(guard, usage, reports.Handlers(), keys.Handlers(), registry.Handlers(), s.uses.Handlers(),
+	usage := usageapi.New(b, usageapi.Config{Guard: guard, Failures: failures, Monitor: &s.meter.Monitor, Closing: s.closing})
+	s.router.Store(s.startedRouter(guard, usage.Handlers(), reports.Handlers(), keys.Handlers(), registry.Handlers(), s.uses.Handlers(),
 		administration.Handlers(), s.startV3(b, guard, failures, passwords)))
 	reports.ServePeers()
 	close(s.started)
@@ -292,21 +278,11 @@ func (s *Server) Start(b Backend) {
 
 func (s *Server) newGuard(b Backend, clusterID []string, failures *reply.Reporter, passwords *password.Checker) *access.Guard {
 	c := &s.config
-	v3Users, _ := b.(access.V3Users)
-	quorum, _ := b.(access.Quorum)
 	return access.New(access.Config{
 		Logger: s.log, Failures: failures, ClusterID: clusterID,
 		Users: b, Passwords: passwords, CertUsers: c.CertUsers, CORS: c.CORS, Audit: c.Audit,
-		V3Users: v3Users, Tokens: token.New(c.Tokens), Unprotected: c.UnprotectedAPI, Quorum: quorum, ClusterKey: c.ClusterKey,
+		Tokens: token.New(c.Tokens), Unprotected: c.UnprotectedAPI, Quorum: b, ClusterKey: c.ClusterKey,
 	})
-}
-
-// versionOf returns the source of the version in /version.
-func (c *Config) versionOf(b Backend) func() string {
-	if member, ok := b.(versioned); ok && c.BackendVersion {
-		return member.EtcdVersion
-	}
-	return func() string { return c.Version }
 }
 
 // serveHTTP passes a request to the chain of its route, unless the drainer rejects it.

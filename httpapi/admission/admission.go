@@ -12,7 +12,6 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/apierror"
-	"github.com/witan-kv/witan/internal/memguard"
 )
 
 // Limits are the bounds of one server. 0 means no bound.
@@ -27,7 +26,7 @@ type Limits struct {
 	WatchKeyBytes int // the memory that the long keys of watches can get
 
 	// Memory rejects watches, gRPC connections and bursts of requests before the process runs out of memory. It may be nil.
-	Memory *memguard.Guard
+	Memory *MemoryGuard
 }
 
 // Limiter applies Limits. It is safe for concurrent use.
@@ -39,12 +38,11 @@ type Limiter struct {
 	backups  atomic.Int64 // backups and snapshots that are being served
 }
 
-// New returns a Limiter. parked returns the number of watches that are still open after their
-// handlers have returned. It is nil if there are none, or if CountParked counts them.
-func New(limits Limits, parked func() int) *Limiter {
+// New returns a Limiter.
+func New(limits Limits) *Limiter {
 	l := &Limiter{
 		limits: limits, inFlight: newInFlight(limits),
-		shares: shares{others: parked, guard: limits.Memory, byConnection: map[string]tally{}, byAddress: map[string]tally{}, grpcByAddress: map[string]int{}},
+		shares: shares{guard: limits.Memory, byConnection: map[string]tally{}, byAddress: map[string]tally{}, grpcByAddress: map[string]int{}},
 		rate:   httprate.NewRateLimiter(limits.Rate, time.Second, httprate.WithResponseHeaders(httprate.ResponseHeaders{})),
 	}
 	if limits.Watches > 0 {

@@ -6,8 +6,6 @@ import (
 	"testing"
 
 	"github.com/rs/zerolog"
-
-	"github.com/witan-kv/witan/internal/memguard"
 )
 
 var (
@@ -18,7 +16,7 @@ var (
 
 // withHeap returns the counter of a server whose waiting clients hold so much of its heap.
 func withHeap(heap, waiting int) *inFlight {
-	guard := memguard.New(heap, func() memguard.Sample { return memguard.Sample{} }, zerolog.Nop())
+	guard := NewMemoryGuard(heap, func() MemorySample { return MemorySample{} }, zerolog.Nop())
 	guard.Add(waiting)
 	return newInFlight(Limits{Memory: guard})
 }
@@ -85,7 +83,7 @@ func TestBusyAddressesLeaveRoomInAFullHeap(t *testing.T) {
 func TestIdleConnectionsLeaveMemoryForTheirCalls(t *testing.T) {
 	for _, heap := range []int{192 << 20, 768 << 20} {
 		guard := withHeap(heap, 0).guard
-		l := New(Limits{Memory: guard}, nil)
+		l := New(Limits{Memory: guard})
 		for ok := true; ok; {
 			_, ok = l.OpenConnection("10.0.0.1:1")
 		}

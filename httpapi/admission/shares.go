@@ -5,7 +5,6 @@ import (
 	"sync"
 
 	"github.com/witan-kv/witan/internal/apierror"
-	"github.com/witan-kv/witan/internal/memguard"
 )
 
 // A pool is something that watches hold without a time limit, and of which a server has only so much.
@@ -56,10 +55,9 @@ func withReserve(limit int) int { return limit + min(limit/streamFactor, math.Ma
 // shares divides the pools among clients, by the dynamic thresholds with which a switch divides its buffer among ports
 // (Choudhury and Hahne, 1998). Unlike a fixed quota, that gives a lone client most of a pool and needs no setting.
 type shares struct {
-	limit  tally      // as configured; 0 means no bound
-	size   tally      // limit, and for watches and streams the reserve above it
-	others func() int // watches that are counted elsewhere; may be nil
-	guard  *memguard.Guard
+	limit tally // as configured; 0 means no bound
+	size  tally // limit, and for watches and streams the reserve above it
+	guard *MemoryGuard
 
 	mu    sync.Mutex // only guard's lock is taken under it
 	total tally
@@ -83,9 +81,6 @@ func (s *shares) take(remote string, stream tally, c claim) *apierror.Error {
 			continue
 		}
 		limit, free := s.limit[p], size-s.total[p]
-		if pool(p) == watches && s.others != nil {
-			free -= s.others()
-		}
 		reason, who := poolTexts[p].empty, ""
 		switch {
 		case needs[p] > free:
@@ -162,7 +157,7 @@ func (l *Limiter) StreamOf(remote string) Stream { return Stream{shares: &l.shar
 // Open counts a watch whose keys take so many bytes of the memory budget. Unless it rejects, Close must follow.
 func (s *Stream) Open(bytes int) *apierror.Error {
 	want := tally{watches: 1, keyBytes: bytes, memory: watchBytes}
-	rejected := s.shares.take(s.remote, s.held, claim{holds: want, priority: memguard.AddedWatch})
+	rejected := s.shares.take(s.remote, s.held, claim{holds: want, priority: AddedWatch})
 	if rejected == nil {
 		s.held.add(want, 1)
 	}

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/internal/unixsocket"
@@ -26,11 +27,11 @@ func (g *Gateway) registerMetrics() {
 func (g *Gateway) setLogLevel(w http.ResponseWriter, r *http.Request) {
 	client, _ := netip.ParseAddrPort(r.RemoteAddr) // the zero address is not loopback
 	if !client.Addr().IsLoopback() && !unixsocket.IsClient(r.RemoteAddr) {
-		httpserver.WriteMessage(w, http.StatusForbidden, "the log level of a gateway can only be changed from a loopback address")
+		reply.Message(w, http.StatusForbidden, "the log level of a gateway can only be changed from a loopback address")
 		return
 	}
 	if httpserver.CORS(g.config.CORS).IsForeignWrite(r) && !route.IsFromOwnPage(r) {
-		httpserver.WriteMessage(w, http.StatusForbidden, "a page of another origin may not change the log level; name the origin in --cors to allow it")
+		reply.Message(w, http.StatusForbidden, "a page of another origin may not change the log level; name the origin in --cors to allow it")
 		return
 	}
 	g.config.Observer.ServeLogLevel(w, r)
@@ -46,8 +47,9 @@ func (g *Gateway) showEndpoints(w http.ResponseWriter, _ *http.Request) {
 
 // showReady serves /readyz: whether clients should be sent to this gateway, and if not, why.
 func (g *Gateway) showReady(w http.ResponseWriter, r *http.Request) {
-	httpserver.WriteProbe(w, r,
-		httpserver.Require("shutdown", !g.drainer.Draining() && g.closing.Err() == nil, "the gateway is shutting down"),
-		httpserver.Require("members", !g.endpoints.empty(), "no member is known yet"),
+	serving := !g.drainer.Draining() && g.closing.Err() == nil
+	httpserver.ServeProbe(w, r,
+		httpserver.Check{Name: "shutdown", Failure: httpserver.Unless(serving, "the gateway is shutting down")},
+		httpserver.Check{Name: "members", Failure: httpserver.Unless(!g.endpoints.empty(), "no member is known yet")},
 	)
 }

@@ -11,7 +11,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/httpapi/internal/probe"
+	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/internal/v3kv"
 )
@@ -42,7 +42,7 @@ func (s *Server) handleHealth(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	excluded := query["exclude"]
 	readOnly := s.backend.ReadOnly()
-	if readOnly && (probe.FromKubelet(r) || probe.MayKill(r) && query.Has("serializable")) {
+	if readOnly && (httpserver.FromKubelet(r) || httpserver.MayKill(r) && query.Has("serializable")) {
 		excluded = append(excluded, pb.AlarmType_NOSPACE.String())
 	}
 	if readOnly && !slices.Contains(excluded, pb.AlarmType_NOSPACE.String()) {
@@ -50,7 +50,7 @@ func (s *Server) handleHealth(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	// The removal may need this member's vote, so a probe that could restart the member passes.
-	if s.leaving() && query.Get("serializable") != "true" && !probe.FromKubelet(r) {
+	if s.backend.Leaving() && query.Get("serializable") != "true" && !httpserver.FromKubelet(r) {
 		http.Error(w, `{"health":"false","reason":"`+beingRemoved+`"}`, http.StatusServiceUnavailable)
 		return
 	}
@@ -66,17 +66,10 @@ func (s *Server) handleHealth(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, healthyBody)
 }
 
-// v3Member is a Backend that may have v3 keys.
-type v3Member interface {
-	Flat() (v3kv.Space, error)
-}
-
 // v3 returns the v3 key space, or nil if the member does not serve it.
 func (s *Server) v3() v3kv.Space {
-	if member, ok := s.backend.(v3Member); ok {
-		if space, err := member.Flat(); err == nil {
-			return space
-		}
+	if space, err := s.backend.Flat(); err == nil {
+		return space
 	}
 	return nil
 }
@@ -98,5 +91,5 @@ func (s *Server) alarm(excluded []string) string {
 
 // handleVersion serves /version: the version of etcd that the member claims (docs/internals/v2-contract.md §4.4).
 func (s *Server) handleVersion(w http.ResponseWriter, _ *http.Request) {
-	reply.JSON(w, http.StatusOK, cluster.VersionsOf(s.config.Version()), "")
+	reply.JSON(w, http.StatusOK, cluster.VersionsOf(s.backend.EtcdVersion()), "")
 }

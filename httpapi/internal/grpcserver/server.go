@@ -20,13 +20,11 @@ import (
 	"google.golang.org/grpc/keepalive"
 
 	"github.com/witan-kv/witan/httpapi/admission"
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
-	"github.com/witan-kv/witan/httpapi/internal/memqueue"
 	"github.com/witan-kv/witan/httpapi/internal/relay"
 	"github.com/witan-kv/witan/httpapi/observe"
-	"github.com/witan-kv/witan/internal/memguard"
 )
 
 const (
@@ -36,7 +34,7 @@ const (
 
 	// Windows are fixed, which saves the pings that would size them. A stream's is small: it is what a
 	// client can send that nobody has reserved memory for. It grows for a message that is being read.
-	streamWindow = memqueue.Window
+	streamWindow = budget.Window
 
 	// A connection's window is renewed after each quarter. During a slow upload that is all the client hears,
 	// because its ping waits behind its data, so a larger window would make it take the server for dead.
@@ -72,10 +70,10 @@ type Config struct {
 	Memory   *budget.Budget
 	Pauses   *clientconn.Pauses
 
-	Limits    httpserver.Limits // from Limits.WithDefaults
-	BodyGrace time.Duration     // see httpserver.Receiver
-	Heap      *memguard.Guard   // tells the pacer how much memory is free
-	Gateway   bool              // the responses come from members
+	Limits    httpserver.Limits      // from Limits.WithDefaults
+	BodyGrace time.Duration          // see httpserver.Receiver
+	Heap      *admission.MemoryGuard // tells the pacer how much memory is free
+	Gateway   bool                   // the responses come from members
 }
 
 // Server serves the gRPC connections of a process. It is safe for concurrent use.
@@ -93,7 +91,7 @@ type Server struct {
 	exempt  atomic.Int64 // those of them that the limiter does not count
 	waiting atomic.Int64 // calls in awaitReader
 
-	requests memqueue.Queue
+	requests budget.Queue
 	pacer    *pacer
 	stalls   *stalls
 

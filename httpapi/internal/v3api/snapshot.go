@@ -14,8 +14,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/internal/access"
-	"github.com/witan-kv/witan/httpapi/internal/backupslot"
 	"github.com/witan-kv/witan/internal/buildinfo"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/backup"
@@ -43,12 +43,12 @@ func (s maintenanceService) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenanc
 	}
 	defer b.Close()
 	info := b.Info()
-	out := &snapshotWriter{stream: stream, slot: slot, header: clusterService{Services: s.Services, node: s.node}.header()}
+	out := &snapshotWriter{stream: stream, slot: slot, header: clusterService{Services: s.Services}.header()}
 	out.header.Revision = info.Revision
 	if err = out.writeBackup(ctx, b, s.config.Convert); err == nil {
 		err = out.finish()
 	}
-	if errors.Is(err, backupslot.ErrTaken) || err != nil && errors.Is(context.Cause(ctx), errSnapshotStalled) {
+	if errors.Is(err, admission.ErrSlotTaken) || err != nil && errors.Is(context.Cause(ctx), errSnapshotStalled) {
 		err = errSnapshotStalled
 	}
 	switch {
@@ -67,9 +67,9 @@ func (s maintenanceService) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenanc
 func (s maintenanceService) openBackup(stream grpc.ServerStream) (*store.Backup, error) {
 	ctx := stream.Context()
 	if !access.UsesOwnCopy(ctx) {
-		return s.node.OpenBackup(ctx)
+		return s.member.OpenBackup(ctx)
 	}
-	b, err := s.node.OpenLocalBackup()
+	b, err := s.member.OpenLocalBackup()
 	if err == nil {
 		s.config.Logger.Warn().Uint64("index", b.Info().Index).Int64("revision", b.Info().Revision).Str("client", clientOf(ctx)).
 			Msg("this member has no quorum, and serves a backup of its own copy")
@@ -84,7 +84,7 @@ func (s maintenanceService) openBackup(stream grpc.ServerStream) (*store.Backup,
 // message but the last, because some clients stop reading there.
 type snapshotWriter struct {
 	stream  pb.Maintenance_SnapshotServer
-	slot    *backupslot.Slot
+	slot    *admission.BackupSlot
 	header  *pb.ResponseHeader // nil after the first message
 	pending []byte
 	sent    int64

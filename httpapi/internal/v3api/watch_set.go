@@ -10,8 +10,8 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/witan-kv/witan/httpapi/admission"
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/internal/sampling"
 	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/internal/wakeup"
@@ -155,7 +155,7 @@ func (s *watchSet) add(from v3kv.Watches, id int64, r *pb.WatchCreateRequest) (*
 		s.release(w)
 		return nil, err
 	}
-	v3kv.Accept(w.Watcher)
+	w.AcceptLargeRevisions()
 	if w.floor = w.Revision(); r.StartRevision > 0 {
 		w.floor, w.replaying = r.StartRevision-1, r.StartRevision <= w.Revision()
 	}

@@ -14,8 +14,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
 	"github.com/witan-kv/witan/httpapi/observe"
@@ -78,7 +78,7 @@ func (t *waiter) follow(ctx context.Context, r *pb.WatchCreateRequest) (err erro
 		return err
 	}
 	defer t.watcher.Close()
-	v3kv.Accept(t.watcher)
+	t.watcher.AcceptLargeRevisions()
 	if t.timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, t.timeout, errTimeout)
