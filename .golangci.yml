@@ -93,7 +93,7 @@ linters:
       - path: _test\.go
         linters: [bodyclose, funlen, unparam]
       # gosec checks only shipped code. Tests and tools may run any program and open any file.
-      - path: (_test\.go|_torture\.go|^scripts/|test/|^internal/testutil/freeport/)
+      - path: (_test\.go|_torture\.go|^scripts/|test/|^internal/testutil/)
         linters: [gosec]
       # A nolint comment may duplicate an exclusion in this file.
       - {linters: [nolintlint], text: unused for linter "gosec"}
@@ -104,7 +104,7 @@ linters:
       # Strings over bytes that do not change while they are in use, which saves a copy on every read or write.
       - {linters: [gosec], path: ^(store/internal/mvcc/(diskget|nodecache|view|write)|cluster/internal/v2groups/codec|httpapi/httpserver/params)\.go, text: G103}
       # The data that is decompressed here is embedded in the program.
-      - {linters: [gosec], path: ^httpapi/apidocs/, text: G110}
+      - {linters: [gosec], path: ^httpapi/internal/api/apidocs/, text: G110}
       # This code reads responses from raw connections, and must inspect unfinished bodies too.
       - path: (scripts/conformance|httpapi/internal/apitest)/
         linters: [bodyclose]

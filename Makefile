@@ -97,7 +97,7 @@ TEST_ENV := $(QUICK_BUILD) $(REUSE_MEMORY) $(TMP_IN_MEMORY)
 # The simulation, and every package outside scripts. The slowest come first, so that no core is idle at the end.
 PRODUCT := ./scripts/torture/simulation ./cluster/... ./cmd/... ./httpapi/... ./store/... ./watch/... ./openapi/... ./internal/...
 
-test compile: PKG = ./scripts/repotest $(PRODUCT)
+test compile: PKG = ./scripts/tests/repotest $(PRODUCT)
 
 # -short          skips the largest inputs and most tests with real processes, which make check runs
 # -p, -parallel   keep two cores busy while some tests wait
@@ -112,5 +112,5 @@ compile:
 	$(TEST_ENV) go list -export $(PKG) >/dev/null
 
 include scripts/outside.mk scripts/lint.mk scripts/tests.mk scripts/bench.mk scripts/clients.mk deployments/targets.mk
-include scripts/generatortest/targets.mk scripts/schematest/targets.mk scripts/programtest/targets.mk
-include scripts/etcdclients/targets.mk scripts/v3test/controlplane/targets.mk
+include scripts/tests/generatortest/targets.mk scripts/tests/schematest/targets.mk scripts/tests/programtest/targets.mk
+include scripts/tests/etcdclients/targets.mk scripts/tests/v3test/controlplane/targets.mk

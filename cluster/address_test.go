@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 func wantStoredURLs(t *testing.T, n *cluster.Node, want []string) {

@@ -12,13 +12,13 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/archive"
+	"github.com/witan-kv/witan/cluster/archive/archivetest"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/offline"
-	"github.com/witan-kv/witan/internal/archive"
-	"github.com/witan-kv/witan/internal/archive/archivetest"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 func runArchiveWriter(t *testing.T, n *cluster.Node, target archive.Target) (stop func()) {
@@ -68,7 +68,7 @@ func TestLearnerWithWrongClockArchives(t *testing.T) {
 		if _, err := c.Nodes[0].Do(t.Context(), withTTL("/expires", 12, false), 0); err != nil {
 			t.Fatal(err)
 		}
-		if _, _, err := c.Nodes[0].ChangeAuth(t.Context(), &auth.Command{Op: auth.OpCreateRole, Name: "auditor"}); err != nil {
+		if _, _, err := c.Nodes[0].ChangeAuth(t.Context(), &v2auth.Command{Op: v2auth.OpCreateRole, Name: "auditor"}); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(11 * time.Second)

@@ -3,8 +3,8 @@ package cluster
 import (
 	"context"
 
-	"github.com/witan-kv/witan/cluster/auth"
-	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 )
 
 var _ v3auth.Users = (*Node)(nil)
@@ -12,26 +12,26 @@ var _ v3auth.Users = (*Node)(nil)
 // AuthTables returns the users and roles of the v2 and the v3 API at one moment, with every change
 // acknowledged so far. It normally reads local state. While either API has auth enabled, that state is
 // under a lease. If the lease has expired, it needs a quorum.
-func (n *Node) AuthTables(ctx context.Context) (*auth.Table, *v3auth.Table, error) {
+func (n *Node) AuthTables(ctx context.Context) (*v2auth.Table, *v3auth.Table, error) {
 	t, err := n.parts.Auth.Current(ctx)
 	return t.V2, t.V3, err
 }
 
 // LocalAuthTables is AuthTables without waiting. The caller must not grant anything from the tables
 // unless current is true, not even because one has auth disabled.
-func (n *Node) LocalAuthTables() (v2 *auth.Table, v3 *v3auth.Table, current bool) {
+func (n *Node) LocalAuthTables() (v2 *v2auth.Table, v3 *v3auth.Table, current bool) {
 	t, current := n.parts.Auth.Local()
 	return t.V2, t.V3, current
 }
 
 // Auth returns v2's table of AuthTables.
-func (n *Node) Auth(ctx context.Context) (*auth.Table, error) {
+func (n *Node) Auth(ctx context.Context) (*v2auth.Table, error) {
 	t, _, err := n.AuthTables(ctx)
 	return t, err
 }
 
 // LocalAuth returns v2's table of LocalAuthTables.
-func (n *Node) LocalAuth() (t *auth.Table, current bool) {
+func (n *Node) LocalAuth() (t *v2auth.Table, current bool) {
 	t, _, current = n.LocalAuthTables()
 	return t, current
 }
@@ -50,13 +50,13 @@ func (n *Node) LocalFlatAuth() (t *v3auth.Table, current bool) {
 
 // ChangeAuth changes v2's users or roles and returns the table before and after. Once it has returned
 // without an error, no member authorizes from an older table. A rejection is an *auth.Error.
-func (n *Node) ChangeAuth(ctx context.Context, cmd *auth.Command) (before, after *auth.Table, err error) {
+func (n *Node) ChangeAuth(ctx context.Context, cmd *v2auth.Command) (before, after *v2auth.Table, err error) {
 	return n.ChangeAuthIf(ctx, cmd, nil)
 }
 
 // ChangeAuthIf is ChangeAuth if allow, which may consult LocalAuthTables, returns no error. If a table
 // of either API changes between that call and this change, allow is asked again.
-func (n *Node) ChangeAuthIf(ctx context.Context, cmd *auth.Command, allow func() error) (before, after *auth.Table, err error) {
+func (n *Node) ChangeAuthIf(ctx context.Context, cmd *v2auth.Command, allow func() error) (before, after *v2auth.Table, err error) {
 	return n.parts.Auth.Change(ctx, cmd, allow)
 }
 

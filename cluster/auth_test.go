@@ -7,21 +7,21 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/clustertest"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
-func changeAuth(t *testing.T, n *cluster.Node, op auth.Op, name string) *auth.Table {
+func changeAuth(t *testing.T, n *cluster.Node, op v2auth.Op, name string) *v2auth.Table {
 	t.Helper()
-	_, after, err := n.ChangeAuth(t.Context(), &auth.Command{Op: op, Name: name, Hash: strings.Repeat("h", 600)}) // more than a block of a backup
+	_, after, err := n.ChangeAuth(t.Context(), &v2auth.Command{Op: op, Name: name, Hash: strings.Repeat("h", 600)}) // more than a block of a backup
 	if err != nil {
 		t.Fatal(err)
 	}
 	return after
 }
 
-func expectAuth(t *testing.T, n *cluster.Node, want *auth.Table) {
+func expectAuth(t *testing.T, n *cluster.Node, want *v2auth.Table) {
 	t.Helper()
 	if got, err := n.Auth(t.Context()); err != nil || got.Encode() != want.Encode() {
 		t.Fatalf("users and roles are %s, %v; want %s", got.Encode(), err, want.Encode())
@@ -35,14 +35,14 @@ func TestAuthChangesHoldEverywhere(t *testing.T) {
 		var writers sync.WaitGroup
 		for i, n := range c.Nodes {
 			writers.Go(func() {
-				if _, _, err := n.ChangeAuth(t.Context(), &auth.Command{Op: auth.OpCreateRole, Name: fmt.Sprint("role", i)}); err != nil {
+				if _, _, err := n.ChangeAuth(t.Context(), &v2auth.Command{Op: v2auth.OpCreateRole, Name: fmt.Sprint("role", i)}); err != nil {
 					t.Error(err)
 				}
 			})
 		}
 		writers.Wait()
-		changeAuth(t, c.Nodes[0], auth.OpCreateUser, auth.Root)
-		enabled := changeAuth(t, c.Nodes[1], auth.OpEnable, "")
+		changeAuth(t, c.Nodes[0], v2auth.OpCreateUser, v2auth.Root)
+		enabled := changeAuth(t, c.Nodes[1], v2auth.OpEnable, "")
 		if len(enabled.Roles) != 4 {
 			t.Errorf("a concurrent change is lost: %v", enabled.RoleNames())
 		}
@@ -58,7 +58,7 @@ func TestAuthChangesHoldEverywhere(t *testing.T) {
 		for i := range c.Nodes {
 			c.Host(i).SetLink(cutOff, simtest.Link{Cut: true})
 		}
-		_, revoked, err := other.ChangeAuth(t.Context(), &auth.Command{Op: auth.OpDeleteRole, Name: "role0"})
+		_, revoked, err := other.ChangeAuth(t.Context(), &v2auth.Command{Op: v2auth.OpDeleteRole, Name: "role0"})
 		_, current := lagging.LocalAuth()
 		simtest.Of(t).Heal()
 		if err != nil || current {
@@ -83,15 +83,15 @@ func TestAuthSurvivesRestoreAndForce(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		old := clustertest.Start(t, clustertest.Options{SnapshotCount: 2})
-		changeAuth(t, old.Nodes[0], auth.OpCreateUser, auth.Root)
-		want := changeAuth(t, old.Nodes[0], auth.OpEnable, "")
+		changeAuth(t, old.Nodes[0], v2auth.OpCreateUser, v2auth.Root)
+		want := changeAuth(t, old.Nodes[0], v2auth.OpEnable, "")
 		old.Stop(0)
 		old.Restart(0)
 		file, _ := clustertest.Backup(t, old.Nodes[0])
 
 		c := clustertest.Restore(t, clustertest.Options{}, file)
 		expectAuth(t, c.Nodes[0], want)
-		want = changeAuth(t, c.Nodes[0], auth.OpCreateUser, "later")
+		want = changeAuth(t, c.Nodes[0], v2auth.OpCreateUser, "later")
 		joined := c.Join(0)
 		expectAuth(t, c.Nodes[joined], want)
 

@@ -3,7 +3,7 @@ package cluster
 import (
 	"context"
 
-	"github.com/witan-kv/witan/internal/archive"
+	"github.com/witan-kv/witan/cluster/archive"
 	"github.com/witan-kv/witan/store"
 )
 

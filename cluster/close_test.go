@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/clustertest"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // TestCloseDuringRequests is for the race detector. Without the lock in raftlog.Host, requests read

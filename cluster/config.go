@@ -16,13 +16,13 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/startup"
 	"github.com/witan-kv/witan/cluster/internal/v2groups"
 	"github.com/witan-kv/witan/cluster/internal/v3group"
+	"github.com/witan-kv/witan/cluster/leadrank"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/buildinfo"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/hostcheck"
-	"github.com/witan-kv/witan/internal/lastaddr"
-	"github.com/witan-kv/witan/internal/leadrank"
+	"github.com/witan-kv/witan/internal/util/hostcheck"
+	"github.com/witan-kv/witan/internal/util/lastaddr"
 )
 
 // Limits of a Config.

@@ -12,13 +12,13 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/offline"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/cluster/v2auth"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -134,7 +134,7 @@ func TestReturningMemberIsAheadOfTheMajority(t *testing.T) {
 			return err
 		}},
 		"a role": {"meta", func(t *testing.T, c *clustertest.Cluster) error {
-			_, _, err := c.Nodes[0].ChangeAuth(t.Context(), &auth.Command{Op: auth.OpCreateRole, Name: "r"})
+			_, _, err := c.Nodes[0].ChangeAuth(t.Context(), &v2auth.Command{Op: v2auth.OpCreateRole, Name: "r"})
 			return err
 		}},
 		"a key and later starts": {"flat", func(t *testing.T, c *clustertest.Cluster) error {

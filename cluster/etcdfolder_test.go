@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/cluster/clustertest"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 func TestSwappedEtcdFolderStopsTheStart(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/clustertest"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 func TestFlappingLinkStopsMovingLeaders(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/peer"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // These tests move pods between addresses while DNS lags behind. pods.check verifies three properties:

@@ -12,9 +12,9 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/offline"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 const foundersHash = "a hash"

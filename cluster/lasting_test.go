@@ -7,8 +7,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
-	"github.com/witan-kv/witan/internal/timeindex"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/timeindex"
 )
 
 func TestVersionsSurviveTheReplacementOfEveryMember(t *testing.T) {

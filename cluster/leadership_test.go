@@ -10,8 +10,8 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
-	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // A member that has stopped leads nothing, which makes it look like the best

@@ -3,7 +3,7 @@ package cluster_test
 import (
 	"testing"
 
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 func TestPodFindsAPeerAtItsOwnName(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/internal/v3group"
-	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )

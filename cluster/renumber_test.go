@@ -13,11 +13,11 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/offline"
+	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/internal/origin"
-	"github.com/witan-kv/witan/internal/simtest"
-	"github.com/witan-kv/witan/internal/v3auth"
-	"github.com/witan-kv/witan/internal/v3kv"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/v3kv"
 	"github.com/witan-kv/witan/watch"
 )
 

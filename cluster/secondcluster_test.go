@@ -10,7 +10,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/offline"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // initAgain gives member 0 the directory of "witan init --await-empty-peers", and lists all members as everybody's contacts.

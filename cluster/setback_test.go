@@ -7,7 +7,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/offline"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // setBackManyStarts is setBackMajority for copies that m2 calls old. m2 compares no hashes, as if the others had

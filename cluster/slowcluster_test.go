@@ -10,9 +10,9 @@ import (
 
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
-	"github.com/witan-kv/witan/internal/reauth"
-	"github.com/witan-kv/witan/internal/simtest"
-	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/cluster/reauth"
+	"github.com/witan-kv/witan/cluster/v3auth"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 func TestSlowDisksFailNoRequest(t *testing.T) {

@@ -16,12 +16,12 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
-	"github.com/witan-kv/witan/internal/reauth"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/cluster/reauth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/internal/v3auth"
-	"github.com/witan-kv/witan/internal/v3kv"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/v3kv"
 )
 
 func withTTL(key string, ttl int64, refresh bool) store.Command {

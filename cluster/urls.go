@@ -9,7 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/peer"
-	"github.com/witan-kv/witan/internal/unixsocket"
+	"github.com/witan-kv/witan/internal/util/unixsocket"
 )
 
 // PeerURLs are the URLs of one member as ParsePeerURLs returns them: valid, sorted and without

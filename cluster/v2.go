@@ -6,8 +6,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/internal/v2groups"
-	"github.com/witan-kv/witan/internal/timeindex"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/timeindex"
 	"github.com/witan-kv/witan/watch"
 )
 

@@ -1,6 +1,6 @@
 package cluster
 
-import "github.com/witan-kv/witan/internal/v3kv"
+import "github.com/witan-kv/witan/store/v3kv"
 
 // Flat returns the v3 key space, which etcd's v3 API serves. A cluster gains it when all members
 // support it. If that is about to happen, Flat waits a moment. Its error is a gRPC status that says what

@@ -15,9 +15,9 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
-	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/internal/v3kv"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
+	"github.com/witan-kv/witan/store/v3kv"
 )
 
 func TestV3SpaceIsReplicated(t *testing.T) {

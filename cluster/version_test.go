@@ -9,7 +9,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/internal/buildinfo"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 func TestVersionsOf(t *testing.T) {

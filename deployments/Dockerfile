@@ -12,7 +12,7 @@ RUN ["install", "-D", "-m", "0644", "/etc/ssl/certs/ca-certificates.crt", "/root
 WORKDIR /src
 COPY . .
 RUN ["install", "-m", "0644", "deployments/rootfs/etc/passwd", "deployments/rootfs/etc/group", "/rootfs/etc/"]
-RUN ["go", "run", "./scripts/notices", "/NOTICES.txt"]
+RUN ["go", "run", "./scripts/gen/notices", "/NOTICES.txt"]
 # The flags are those of the Makefile.
 RUN ["go", "build", "-trimpath", "-pgo=cmd/witan/default.pgo", "-tags=grpcnotrace,validator_novalidatefn", "-ldflags=-s -w", "-o", "/out/", "./cmd/witan", "./cmd/witanctl"]
 

@@ -28,7 +28,7 @@ image: bin/linux-$(ARCH) ## build the container image (IMAGE=witan:latest)
 	install -m 0644 deployments/rootfs/etc/* $</rootfs/etc
 	cp -RPf deployments/links $</
 	chmod 0755 $</*
-	$(QUICK_BUILD) go run ./scripts/notices $</NOTICES.txt $(<F)
+	$(QUICK_BUILD) go run ./scripts/gen/notices $</NOTICES.txt $(<F)
 	chmod 0644 $</NOTICES.txt
 	$(DOCKER_BUILD) --quiet --platform linux/$(ARCH) --label witan.image=$(IMAGE) --tag $(IMAGE) --file deployments/Dockerfile.prebuilt $<
 
@@ -69,17 +69,17 @@ tags: ## give each release in scripts/releases.txt its git tag
 	@scripts/tags.sh
 
 .PHONY: deploytest
-deploytest: PKG := ./scripts/deploytest
+deploytest: PKG := ./scripts/tests/deploytest
 deploytest: ## run the packages, docs/operations.md, the Compose demo, the pods of the StatefulSet and the clients of DNS; it needs root and Docker
 	CGO_ENABLED=0 go test $(QUICK_GCFLAGS) -timeout 1h $(call TAGGED,TestLong)
 
 .PHONY: manifests
 manifests: ## check the Helm chart and the Kubernetes manifests; ARGS=-update generates the manifests from the chart
-	$(QUICK_BUILD) go -C scripts/kubeschema test -count=1 -vet=off . $(ARGS)
+	$(QUICK_BUILD) go -C scripts/tests/kubeschema test -count=1 -vet=off . $(ARGS)
 
 .PHONY: bin/test/kubeschema
 bin/test/kubeschema:
-	$(QUICK_BUILD) go -C scripts/kubeschema build -o "$(CURDIR)/$@" .
+	$(QUICK_BUILD) go -C scripts/tests/kubeschema build -o "$(CURDIR)/$@" .
 
 .PHONY: $(PLATFORMS)
 $(PLATFORMS): bin/%:
@@ -108,8 +108,8 @@ bin/share: build
 .PHONY: bin/doc
 bin/doc:
 	rm -rf $@
-	umask 022; $(QUICK_BUILD) go run ./scripts/packdocs $(subst unknown,HEAD,$(COMMIT:-dirty=)) $@
-	umask 022; $(QUICK_BUILD) go run ./scripts/notices $@/package/NOTICES.txt $(notdir $(PLATFORMS)) windows-amd64
+	umask 022; $(QUICK_BUILD) go run ./scripts/gen/packdocs $(subst unknown,HEAD,$(COMMIT:-dirty=)) $@
+	umask 022; $(QUICK_BUILD) go run ./scripts/gen/notices $@/package/NOTICES.txt $(notdir $(PLATFORMS)) windows-amd64
 	cp -p $@/package/NOTICES.txt $@/archive
 
 # Dates in packages and manual pages are those of the commit, so that builds are reproducible.

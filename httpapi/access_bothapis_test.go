@@ -12,13 +12,13 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/observe"
-	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // TestV2UnderAuthOfV3 has what TestAccessMatrix cannot show.
@@ -69,7 +69,7 @@ func testGuestsOfSecondAPI(t *testing.T, m apitest.TwoAPIs) {
 
 func testEnablingSecondAPI(t *testing.T, m apitest.TwoAPIs) {
 	address, root := apitest.Serve(t, m, httpapi.Config{AuthGuest: "all"}), apitest.Basic("root:v3")
-	apitest.ChangeAuth(t, m, auth.Command{Op: auth.OpCreateRole, Name: auth.Guest, Grant: auth.Everything()})
+	apitest.ChangeAuth(t, m, v2auth.Command{Op: v2auth.OpCreateRole, Name: v2auth.Guest, Grant: v2auth.Everything()})
 	m.SetAuth(false, true)
 	apitest.Expect(t, address, "PUT /v2/auth/enable", "", 401, "a user of v3 with the role root", apitest.Basic("root:pw"))
 	apitest.Expect(t, address, "PUT /v2/auth/enable", "", 403, "another origin", root, "Origin: https://page.example")
@@ -107,7 +107,7 @@ func testV2WatchesEnd(t *testing.T, m apitest.TwoAPIs) {
 // overtaken is a member where v3's auth is enabled after a change of v2's users has been let in.
 type overtaken struct{ apitest.TwoAPIs }
 
-func (m overtaken) ChangeAuthIf(ctx context.Context, c *auth.Command, allow func() error) (before, after *auth.Table, err error) {
+func (m overtaken) ChangeAuthIf(ctx context.Context, c *v2auth.Command, allow func() error) (before, after *v2auth.Table, err error) {
 	if _, err := m.ChangeFlatAuth(ctx, &v3auth.Command{Op: v3auth.OpEnable}, nil); err != nil {
 		return nil, nil, err
 	}
@@ -121,11 +121,11 @@ func testEnablingRace(t *testing.T, m apitest.TwoAPIs) {
 // cutOff is a member whose lease on the users has run out.
 type cutOff struct{ *cluster.Node }
 
-func (cutOff) AuthTables(context.Context) (*auth.Table, *v3auth.Table, error) {
+func (cutOff) AuthTables(context.Context) (*v2auth.Table, *v3auth.Table, error) {
 	return nil, nil, errors.New("no quorum")
 }
 
-func (m cutOff) LocalAuthTables() (*auth.Table, *v3auth.Table, bool) {
+func (m cutOff) LocalAuthTables() (*v2auth.Table, *v3auth.Table, bool) {
 	v2, v3, _ := m.Node.LocalAuthTables()
 	return v2, v3, false
 }

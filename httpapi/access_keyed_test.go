@@ -13,11 +13,11 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 const typeJSON = "Content-Type: application/json"

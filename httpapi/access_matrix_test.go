@@ -25,15 +25,15 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 	"google.golang.org/protobuf/types/dynamicpb"
 
-	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/api/v3api"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/httpapi/internal/v3api"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
 
 // TestAccessMatrix sends each request of access_rows_test.go and of accessRows, as each caller, in each state.
@@ -46,12 +46,12 @@ func TestAccessMatrix(t *testing.T) {
 	x.PutLeasedKey(t.Context())
 	x.GrantV3("/app", "/apq")
 	x.GrantV3("/services/app/", "/services/app0")
-	grant := auth.Permissions{Write: []string{"/services/app/*"}}
+	grant := v2auth.Permissions{Write: []string{"/services/app/*"}}
 	for _, dir := range useDirs {
 		x.GrantV3(dir, strings.TrimSuffix(dir, "/")+"0")
 		grant.Read, grant.Write = append(grant.Read, dir+"*"), append(grant.Write, dir+"*")
 	}
-	apitest.ChangeAuth(t, x, auth.Command{Op: auth.OpUpdateRole, Name: "app", Grant: grant})
+	apitest.ChangeAuth(t, x, v2auth.Command{Op: v2auth.OpUpdateRole, Name: "app", Grant: grant})
 	x.addTwin()
 	x.expectAllRows()
 	x.connect("")
@@ -73,7 +73,7 @@ func TestAccessMatrix(t *testing.T) {
 func (x *matrix) addTwin() {
 	table, _ := x.LocalAuth()
 	hash := table.Users["admin2"].Hash
-	apitest.ChangeAuth(x.T, x, auth.Command{Op: auth.OpCreateUser, Name: "twin", Hash: hash})
+	apitest.ChangeAuth(x.T, x, v2auth.Command{Op: v2auth.OpCreateUser, Name: "twin", Hash: hash})
 	x.ChangeV3(v3auth.Command{Op: v3auth.OpAddUser, User: "twin", Hash: hash})
 }
 

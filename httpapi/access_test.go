@@ -13,11 +13,11 @@ import (
 	"github.com/go-chi/chi/v5"
 	"golang.org/x/crypto/bcrypt"
 
-	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/v2auth"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/hostcheck"
+	"github.com/witan-kv/witan/internal/util/hostcheck"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -301,7 +301,7 @@ func TestAccessSettings(t *testing.T) {
 func TestAuthGuestSetting(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
-	apitest.AddUser(t, m, auth.Root, "", "")
+	apitest.AddUser(t, m, v2auth.Root, "", "")
 	disabled := m.users.Load()
 	for setting, want := range map[string][2]int{"": {401, 401}, "none": {401, 401}, "read": {200, 401}, "all": {200, 201}} {
 		m.users.Store(disabled)
@@ -317,7 +317,7 @@ func TestAuthGuestSetting(t *testing.T) {
 func TestRevokingFromAClosedGuest(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
-	apitest.AddUser(t, m, auth.Root, "", "")
+	apitest.AddUser(t, m, v2auth.Root, "", "")
 	h := httpapi.NewServer(m, httpapi.Config{}).Handler()
 	direct(h, "PUT", "/v2/auth/enable", "")
 	for _, step := range []struct {

@@ -5,10 +5,10 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // These are parts of TestV2UnderAuthOfV3.
@@ -42,7 +42,7 @@ func testRangesOverPaths(t *testing.T, m apitest.TwoAPIs) {
 
 func testPatternsOverKeys(t *testing.T, m apitest.TwoAPIs) {
 	address, app := apitest.Serve(t, m, httpapi.Config{}), apitest.Basic("app:pw")
-	apitest.ChangeAuth(t, m, auth.Command{Op: auth.OpCreateRole, Name: auth.Guest, Grant: auth.Permissions{Read: []string{"pub/*"}}})
+	apitest.ChangeAuth(t, m, v2auth.Command{Op: v2auth.OpCreateRole, Name: v2auth.Guest, Grant: v2auth.Permissions{Read: []string{"pub/*"}}})
 	m.PutLeasedKey(t.Context())
 	m.SetUnified(true)
 	m.SetAuth(true, false)
@@ -99,14 +99,14 @@ func testAutomaticGuest(t *testing.T, m apitest.TwoAPIs) {
 	expectGuest(t, address, "v3", 401, 200)
 
 	// An older member revokes the pattern, and leaves its mark.
-	apitest.ChangeAuth(t, m, auth.Command{Op: auth.OpUpdateRole, Name: auth.Guest, Revoke: auth.Everything()})
+	apitest.ChangeAuth(t, m, v2auth.Command{Op: v2auth.OpUpdateRole, Name: v2auth.Guest, Revoke: v2auth.Everything()})
 	change(`"grant":{"kv":{"read":["/*"]}}`, 200, `{"read":["/*"],"write":["/k"]}`)
 	expectGuest(t, address, "v3", 200, 200)
 }
 
 func testGuestOfEarlierRelease(t *testing.T, m apitest.TwoAPIs) {
 	address := serveKeyInBothAPIs(t, m)
-	apitest.ChangeAuth(t, m, auth.Command{Op: auth.OpEnable, Grant: auth.Everything()})
+	apitest.ChangeAuth(t, m, v2auth.Command{Op: v2auth.OpEnable, Grant: v2auth.Everything()})
 	expectGuest(t, address, "v2", 200, 200)
 	expectGuest(t, address, "v3", 200, 200)
 }
@@ -125,8 +125,8 @@ func testUnifiedWatchesEnd(t *testing.T, m apitest.TwoAPIs) {
 		{false, v2Watch, "admin3:v3", func() { m.ChangeV3(v3auth.Command{Op: v3auth.OpChangePassword, User: "admin3"}) }},
 		{false, v2Watch, "root:v3", func() { m.SetAuth(true, true) }},
 		{true, v3Watch, "app:pw", func() { m.SetUnified(false) }},
-		{true, v3Watch, "app:pw", func() { apitest.ChangeAuth(t, m, auth.Command{Op: auth.OpDeleteRole, Name: "app"}) }},
-		{true, v3Watch, "admin2:v3", func() { apitest.ChangeAuth(t, m, auth.Command{Op: auth.OpPutUser, Name: "admin2", Hash: "other"}) }},
+		{true, v3Watch, "app:pw", func() { apitest.ChangeAuth(t, m, v2auth.Command{Op: v2auth.OpDeleteRole, Name: "app"}) }},
+		{true, v3Watch, "admin2:v3", func() { apitest.ChangeAuth(t, m, v2auth.Command{Op: v2auth.OpPutUser, Name: "admin2", Hash: "other"}) }},
 		{true, v3Watch, "root:pw", func() { m.SetAuth(true, true) }},
 	} {
 		m.SetUnified(true)

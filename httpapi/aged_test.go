@@ -7,8 +7,8 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/agedtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // Other tests rely on the fixture, and would pass unnoticed if it stopped ageing their clusters.

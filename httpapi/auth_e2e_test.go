@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 )
 
 // TestE2EAuthAsEtcd sends the requests of testdata/auth.txt to etcd. Its statuses,
@@ -20,7 +20,7 @@ func TestE2EAuthAsEtcd(t *testing.T) {
 		t.Fatal(err)
 	}
 	common, _, _ := strings.Cut(string(text), "\n\n# From here on etcd differs.")
-	etcd := &session{tb: t, address: strings.TrimPrefix(witantest.StartEtcd(t).URL, "http://")}
+	etcd := &session{tb: t, address: strings.TrimPrefix(binaries.StartEtcd(t).URL, "http://")}
 	defer etcd.close()
 	for block := range strings.SplitSeq(common, "\n\n") {
 		asked, step := splitBlock(block)
@@ -69,8 +69,8 @@ get /app/a => Insufficient credentials
 // step goes to another member than the one before.
 func TestE2EAuthClients(t *testing.T) {
 	t.Parallel()
-	program, members := witantest.Program(t, "etcdctl"), witantest.StartCluster(t, 3, "--bcrypt-cost=4")
-	etcdctl := func(m *witantest.Member, step string) {
+	program, members := binaries.Program(t, "etcdctl"), binaries.StartCluster(t, 3, "--bcrypt-cost=4")
+	etcdctl := func(m *binaries.Member, step string) {
 		t.Helper()
 		args, want, _ := strings.Cut(step, " => ")
 		cmd := exec.CommandContext(t.Context(), program, strings.Fields("--no-sync --timeout 1m --total-timeout 1m --endpoints "+m.URL+" "+args)...)

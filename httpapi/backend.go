@@ -5,11 +5,11 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/httpapi/internal/access"
-	"github.com/witan-kv/witan/httpapi/internal/admin"
-	"github.com/witan-kv/witan/httpapi/internal/clusterreport"
-	"github.com/witan-kv/witan/httpapi/internal/usageapi"
-	"github.com/witan-kv/witan/httpapi/internal/v3api"
+	"github.com/witan-kv/witan/httpapi/internal/api/admin"
+	"github.com/witan-kv/witan/httpapi/internal/api/clusterreport"
+	"github.com/witan-kv/witan/httpapi/internal/api/usageapi"
+	"github.com/witan-kv/witan/httpapi/internal/api/v3api"
+	"github.com/witan-kv/witan/httpapi/internal/auth/access"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )

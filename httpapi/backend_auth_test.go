@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/v2auth"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/store"
@@ -165,12 +165,12 @@ func checkGrantCases(t *testing.T, address string) {
 func checkRevocations(t *testing.T, b httpapi.Backend, address string) {
 	t.Helper()
 	unaffected := apitest.OpenStream(t, address, "/v2/keys/app?wait=true&recursive=true&stream=true", apitest.Basic("app:pw"))
-	for _, revocation := range []auth.Command{
-		{Op: auth.OpDeleteUser, Name: "u1"},
-		{Op: auth.OpPutUser, Name: "u2", Hash: "another"},
-		{Op: auth.OpUpdateUser, Name: "u3", RevokeRoles: []string{"u3"}},
-		{Op: auth.OpDeleteRole, Name: "u4"},
-		{Op: auth.OpUpdateRole, Name: "u5", Revoke: auth.Everything()},
+	for _, revocation := range []v2auth.Command{
+		{Op: v2auth.OpDeleteUser, Name: "u1"},
+		{Op: v2auth.OpPutUser, Name: "u2", Hash: "another"},
+		{Op: v2auth.OpUpdateUser, Name: "u3", RevokeRoles: []string{"u3"}},
+		{Op: v2auth.OpDeleteRole, Name: "u4"},
+		{Op: v2auth.OpUpdateRole, Name: "u5", Revoke: v2auth.Everything()},
 	} {
 		apitest.AddUser(t, b, revocation.Name, "/*", "")
 		user := apitest.Basic(revocation.Name + ":pw")

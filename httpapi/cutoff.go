@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/httpapi/internal/access"
-	"github.com/witan-kv/witan/httpapi/internal/admin"
-	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
+	"github.com/witan-kv/witan/httpapi/internal/api/admin"
+	"github.com/witan-kv/witan/httpapi/internal/auth/access"
+	"github.com/witan-kv/witan/httpapi/internal/auth/password"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/httpapi/password"
+	"github.com/witan-kv/witan/httpapi/internal/transport/grpcserver"
 )
 
 // This file serves backups while a member that has restarted cannot finish its start, for want of a quorum.

@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -72,11 +72,11 @@ func TestSlowRequestsEndWithTheirClients(t *testing.T) {
 // slowLogins is a member whose users are not known until the context of the request ends.
 type slowLogins struct{ *hangingMember }
 
-func (m slowLogins) LocalAuthTables() (*auth.Table, *v3auth.Table, bool) {
+func (m slowLogins) LocalAuthTables() (*v2auth.Table, *v3auth.Table, bool) {
 	return m.users.Load(), noV3Users, false
 }
 
-func (m slowLogins) AuthTables(ctx context.Context) (*auth.Table, *v3auth.Table, error) {
+func (m slowLogins) AuthTables(ctx context.Context) (*v2auth.Table, *v3auth.Table, error) {
 	return nil, nil, m.hang(ctx)
 }
 

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/witan-kv/witan/httpapi/internal/nameserver"
+	"github.com/witan-kv/witan/httpapi/internal/api/nameserver"
 	"github.com/witan-kv/witan/httpapi/observe"
 )
 

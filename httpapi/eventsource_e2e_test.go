@@ -13,9 +13,9 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/testutil/launch"
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // eventSourcePage reports what its EventSource sees, in order.
@@ -30,8 +30,8 @@ source.addEventListener("create", e => report(JSON.parse(e.data).node.value));
 // TestE2EEventSourceResumes kills the member that a browser listens to. The
 // browser must get what was written meanwhile, once.
 func TestE2EEventSourceResumes(t *testing.T) {
-	chromium := witantest.Program(t, "chromium")
-	members := witantest.StartCluster(t, 3, "--cors", "*")
+	chromium := binaries.Program(t, "chromium")
+	members := binaries.StartCluster(t, 3, "--cors", "*")
 	var seen simtest.Log
 	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/report" {
@@ -42,10 +42,10 @@ func TestE2EEventSourceResumes(t *testing.T) {
 	t.Cleanup(site.Close)
 	startBrowser(t, chromium, site.URL)
 	await := func(text string) {
-		witantest.Eventually(t, "the page reports "+text, func() bool { return strings.Contains(seen.String(), text) })
+		binaries.Eventually(t, "the page reports "+text, func() bool { return strings.Contains(seen.String(), text) })
 	}
 	create := func(value string) {
-		witantest.Eventually(t, "a write succeeds", func() bool {
+		binaries.Eventually(t, "a write succeeds", func() bool {
 			resp, _ := apitest.Request(t, strings.TrimPrefix(members[1].URL, "http://"), "PUT", "/v2/keys/app/"+value+"?prevExist=false", "value="+value)
 			return resp.StatusCode < http.StatusInternalServerError
 		})

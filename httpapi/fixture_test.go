@@ -13,13 +13,13 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/simtest"
-	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/backup"
 	"github.com/witan-kv/witan/watch"
@@ -36,8 +36,8 @@ type member struct {
 	mu        sync.Mutex // held over Apply and Publish
 	raftIndex uint64
 	members   []cluster.Member
-	users     atomic.Pointer[auth.Table] // changed under mu
-	enforcers sync.Map                   // of *func(), for OnAuthChange
+	users     atomic.Pointer[v2auth.Table] // changed under mu
+	enforcers sync.Map                     // of *func(), for OnAuthChange
 
 	failMu  sync.Mutex
 	failure error // if not nil, every call returns it
@@ -62,7 +62,7 @@ func newMember(tb testing.TB) *member {
 		tb.Fatal(err)
 	}
 	m := &member{st: st, hub: watch.NewHub(st, st.Frontier(), 1<<20), raftIndex: 4, members: founders()}
-	m.users.Store(new(auth.Table))
+	m.users.Store(new(v2auth.Table))
 	tb.Cleanup(func() {
 		m.hub.Close()
 		if err := st.Close(); err != nil {
@@ -200,15 +200,15 @@ func (m *member) Watch(_ context.Context, req watch.Request) (*watch.Watcher, cl
 	return w, cluster.Answer{Index: w.Index(), RaftIndex: raftIndex, Term: 2}, nil
 }
 
-func (m *member) Auth(context.Context) (*auth.Table, error) { return m.users.Load(), nil }
+func (m *member) Auth(context.Context) (*v2auth.Table, error) { return m.users.Load(), nil }
 
-func (m *member) LocalAuth() (*auth.Table, bool) { return m.users.Load(), true }
+func (m *member) LocalAuth() (*v2auth.Table, bool) { return m.users.Load(), true }
 
-func (m *member) AuthTables(context.Context) (*auth.Table, *v3auth.Table, error) {
+func (m *member) AuthTables(context.Context) (*v2auth.Table, *v3auth.Table, error) {
 	return m.users.Load(), noV3Users, nil
 }
 
-func (m *member) LocalAuthTables() (*auth.Table, *v3auth.Table, bool) {
+func (m *member) LocalAuthTables() (*v2auth.Table, *v3auth.Table, bool) {
 	return m.users.Load(), noV3Users, true
 }
 
@@ -217,7 +217,7 @@ func (m *member) OnAuthChange(enforce func()) (remove func()) {
 	return func() { m.enforcers.Delete(&enforce) }
 }
 
-func (m *member) ChangeAuthIf(_ context.Context, c *auth.Command, allow func() error) (before, after *auth.Table, err error) {
+func (m *member) ChangeAuthIf(_ context.Context, c *v2auth.Command, allow func() error) (before, after *v2auth.Table, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if allow != nil {

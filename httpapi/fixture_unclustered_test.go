@@ -9,12 +9,12 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/internal/buildinfo"
 	"github.com/witan-kv/witan/internal/sampling"
 	"github.com/witan-kv/witan/internal/usage"
-	"github.com/witan-kv/witan/internal/v3auth"
-	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/v3kv"
 )
 
 // unclustered has the methods of a Backend that need peers or the v3 API. Tests of those use a real member.

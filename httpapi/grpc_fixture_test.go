@@ -7,7 +7,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/internal/v3kv"
+	"github.com/witan-kv/witan/store/v3kv"
 )
 
 // faultyNode is a real member whose v3 key space can be made to fail.

@@ -14,8 +14,8 @@ import (
 	"github.com/witan-kv/witan/httpapi/gateway"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/simtest"
-	"github.com/witan-kv/witan/internal/v3kv"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
+	"github.com/witan-kv/witan/store/v3kv"
 )
 
 // laggingNode is a real member whose watchers all claim to read the history. It counts the events that they have read.

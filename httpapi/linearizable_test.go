@@ -13,8 +13,8 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/simtest"
-	"github.com/witan-kv/witan/internal/v3kv"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
+	"github.com/witan-kv/witan/store/v3kv"
 )
 
 // linearizableReads are requests as "METHOD TARGET BODY". In base64, ZS8x is the key e/1, and ZQ== the election e.

@@ -22,7 +22,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/gateway"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // These tests check the order in which a server without memory rejects its clients (httpapi/admission/DESIGN.md).

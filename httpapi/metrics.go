@@ -1,7 +1,7 @@
 package httpapi
 
 import (
-	"github.com/witan-kv/witan/httpapi/internal/services"
+	"github.com/witan-kv/witan/httpapi/internal/api/services"
 	"github.com/witan-kv/witan/store"
 )
 

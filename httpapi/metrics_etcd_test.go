@@ -8,7 +8,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 func TestV3OverHTTPCountsUnderEtcdsNames(t *testing.T) {

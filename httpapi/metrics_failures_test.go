@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/api/v3api/v3electionpb"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpb"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // serverErrors finds the series that the alerts count as failures.

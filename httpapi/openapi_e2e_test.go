@@ -16,17 +16,17 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/simtest"
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // TestE2EClients runs programs that know nothing of witan but its document or its manual, against one member.
 func TestE2EClients(t *testing.T) {
-	m := witantest.Start(t)
+	m := binaries.Start(t)
 	t.Run("oapi-codegen", func(t *testing.T) { testStockGenerator(t, m.URL) })
 	t.Run("ogen", func(t *testing.T) { testOgen(t, m.URL) })
 	t.Run("perl", func(t *testing.T) {
-		witantest.Program(t, "mojo") // installed with the Debian package libopenapi-client-perl
+		binaries.Program(t, "mojo") // installed with the Debian package libopenapi-client-perl
 		expectOutput(t, `setKey 201 set a&b
 setKey 200 compareAndSwap 5432
 getKey 200 get 5432
@@ -45,7 +45,7 @@ coordination: ok
 locks: ok
 queues: ok
 leader_election: ok
-`, witantest.Program(t, "python3"), "-I", "-S", "../scripts/examples/uses.py", m.URL)
+`, binaries.Program(t, "python3"), "-I", "-S", "../scripts/examples/uses.py", m.URL)
 	})
 }
 
@@ -112,8 +112,8 @@ func expectOutput(t *testing.T, want, program string, args ...string) {
 // TestE2EDocsPage sends requests from /docs/ in a browser, below a path of a reverse proxy. The proxy
 // appends testdata/docs_page.js to the page's script.
 func TestE2EDocsPage(t *testing.T) {
-	chromium := witantest.Program(t, "chromium")
-	member, err := url.Parse(witantest.Start(t).URL)
+	chromium := binaries.Program(t, "chromium")
+	member, err := url.Parse(binaries.Start(t).URL)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -154,7 +154,7 @@ Hello world
 `
 	var sofar string
 	for line := range strings.Lines(want) { // each step has its own time limit
-		witantest.Eventually(t, "the page reports "+line, func() bool { return len(report.String()) > len(sofar) })
+		binaries.Eventually(t, "the page reports "+line, func() bool { return len(report.String()) > len(sofar) })
 		sofar += line
 		if got := report.String(); !strings.HasPrefix(got, sofar) {
 			t.Fatalf("got\n%swant\n%s", got, want)

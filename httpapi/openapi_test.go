@@ -13,9 +13,9 @@ import (
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/api/v2api"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/openapi"
 	"github.com/witan-kv/witan/openapi/openapitest"
 )

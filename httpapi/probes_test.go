@@ -9,7 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // expectProbes asks a server as --listen-metrics-urls does. Each value is the beginning of "STATUS BODY".

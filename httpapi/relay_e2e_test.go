@@ -18,12 +18,12 @@ import (
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/gateway"
+	"github.com/witan-kv/witan/httpapi/internal/api/v3api/v3lockpb"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/testutil/launch"
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
 
 // startHAProxy returns the address of an HAProxy with this server line. It adds no header, and shares
@@ -53,7 +53,7 @@ func startHAProxy(t *testing.T, program, server string) string {
 // TestE2EHAProxy sends gRPC and JSON through HAProxy, in each way in which that can speak to a server.
 func TestE2EHAProxy(t *testing.T) {
 	launch.KeepInShort(t)
-	haproxy := witantest.Program(t, "haproxy")
+	haproxy := binaries.Program(t, "haproxy")
 	ca := tlstest.NewCA(t)
 	member := apitest.RunOn(t, httpapi.NewServer(apitest.V3Node(t), httpapi.Config{}), apitest.ListenTLS(t, ca))
 	front := apitest.ServeGatewayWith(t, gateway.Config{}, "http://"+member)

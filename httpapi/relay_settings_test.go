@@ -7,7 +7,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // nghttp2 closes a connection on which SETTINGS_NO_RFC7540_PRIORITIES changes. net/http sends it since Go 1.27.

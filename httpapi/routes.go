@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
-	"github.com/witan-kv/witan/httpapi/internal/access"
-	"github.com/witan-kv/witan/httpapi/internal/admin"
-	"github.com/witan-kv/witan/httpapi/internal/clientconn"
-	"github.com/witan-kv/witan/httpapi/internal/console"
+	"github.com/witan-kv/witan/httpapi/internal/api/admin"
+	"github.com/witan-kv/witan/httpapi/internal/api/console"
+	"github.com/witan-kv/witan/httpapi/internal/auth/access"
 	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/httpapi/internal/transport/clientconn"
 )
 
 // This file composes the chain of each route from its row in route.Table.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/v2auth"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
@@ -137,12 +137,12 @@ func TestServicesLongPollAndPermissions(t *testing.T) {
 		if l, got := listServices(t, address, "wait=true&timeout=1ms", user); got != "web: a b" || l.Services[0].Instances[0].TTL == 0 {
 			t.Errorf("after the timeout: %+v", l)
 		}
-		db := auth.Permissions{Read: []string{"/services/db/*"}}
-		expectAfter("200 db: a b web: a b", func() { apitest.ChangeAuth(t, b, auth.Command{Op: auth.OpUpdateRole, Name: "app", Grant: db}) })
+		db := v2auth.Permissions{Read: []string{"/services/db/*"}}
+		expectAfter("200 db: a b web: a b", func() { apitest.ChangeAuth(t, b, v2auth.Command{Op: v2auth.OpUpdateRole, Name: "app", Grant: db}) })
 		expectAfter("200 ", func() {
 			apitest.Request(t, address, "DELETE", "/v2/keys/services?recursive=true", "", apitest.Basic("root:pw"))
 		})
-		expectAfter("401 ", func() { apitest.ChangeAuth(t, b, auth.Command{Op: auth.OpDeleteRole, Name: "app"}) })
+		expectAfter("401 ", func() { apitest.ChangeAuth(t, b, v2auth.Command{Op: v2auth.OpDeleteRole, Name: "app"}) })
 	})
 }
 

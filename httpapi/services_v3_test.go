@@ -10,14 +10,14 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/service"
-	"github.com/witan-kv/witan/internal/simtest"
-	"github.com/witan-kv/witan/internal/v3auth"
-	"github.com/witan-kv/witan/internal/v3kv"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
+	"github.com/witan-kv/witan/store/v3kv"
 )
 
 func putService(t *testing.T, space v3kv.Space, key, value string, lease int64) (revision int64) {
@@ -98,8 +98,8 @@ func TestServicesOfBothAPIsUnderAuth(t *testing.T) {
 	m.SetAuth(true, true)
 	expect("", "", "root:pw", onlyV2)
 	expect("", "", "root:v3", "401")
-	guests := auth.Permissions{Write: []string{"/services/app/c", "/services/db"}} // the second allows a POST
-	apitest.ChangeAuth(t, m, auth.Command{Op: auth.OpUpdateRole, Name: auth.Guest, Grant: guests})
+	guests := v2auth.Permissions{Write: []string{"/services/app/c", "/services/db"}} // the second allows a POST
+	apitest.ChangeAuth(t, m, v2auth.Command{Op: v2auth.OpUpdateRole, Name: v2auth.Guest, Grant: guests})
 	expect("", "", "root:pw", "v2:app/a !v2:/services")
 
 	m.SetAuth(false, true)

@@ -11,8 +11,8 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/gateway"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/agedtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // A limited user polls an aged and busy cluster with four key groups, in turn at a member and through a gateway.

@@ -14,8 +14,8 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/gateway"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/agedtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // settingsModel is the values of a directory, including the hidden ones.

@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/v2auth"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -98,7 +98,7 @@ func TestSettings(t *testing.T) {
 		guest(401, "")
 		settingsPoll(t, address, "", app)
 		revoked, allowed := beginPoll(t, address, missing, app), beginPoll(t, address, missing, root)
-		apitest.ChangeAuth(t, b, auth.Command{Op: auth.OpDeleteRole, Name: "app"})
+		apitest.ChangeAuth(t, b, v2auth.Command{Op: v2auth.OpDeleteRole, Name: "app"})
 		revoked(401, "")
 		setKey(t, b, "/app/k", "secret")
 		allowed(200, "secret")

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
-	"github.com/witan-kv/witan/httpapi/internal/clientconn"
+	"github.com/witan-kv/witan/httpapi/internal/transport/clientconn"
 )
 
 // An etcd that is starting does not respond. So programs that were written for it, such as Patroni and APISIX, leave a

@@ -9,7 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 const patroniAgent = "User-Agent: Patroni/4.1.0 Python/3.11.2 Linux"

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
-	"github.com/witan-kv/witan/httpapi/internal/admin"
-	"github.com/witan-kv/witan/httpapi/internal/console"
+	"github.com/witan-kv/witan/httpapi/internal/api/admin"
+	"github.com/witan-kv/witan/httpapi/internal/api/console"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 )

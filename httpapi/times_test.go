@@ -8,8 +8,8 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/simtest"
-	"github.com/witan-kv/witan/internal/timefmt"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
+	"github.com/witan-kv/witan/internal/util/timefmt"
 )
 
 func TestAtTime(t *testing.T) {

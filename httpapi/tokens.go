@@ -1,6 +1,6 @@
 package httpapi
 
-import "github.com/witan-kv/witan/httpapi/internal/token"
+import "github.com/witan-kv/witan/httpapi/internal/auth/token"
 
 // Tokens says which tokens the v3 API gives for a password. The zero Tokens means simple ones that end
 // after five minutes without use.

@@ -13,9 +13,9 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/agedtest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 	"github.com/witan-kv/witan/internal/undo"
 )
 

@@ -5,10 +5,10 @@ import (
 	"crypto/tls"
 	"testing"
 
-	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/v2auth"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
 
 // testUsePermissions has what the tables of access cannot show. It leaves auth enabled.
@@ -47,7 +47,7 @@ func testUsePermissions(u *usesCluster) {
 	}
 	second, allowed := app.begin(waits[4]), root.begin(waits[4])
 	events := app.stream("/v2/topics/own/messages")
-	apitest.ChangeAuth(u.T, u.Nodes[0], auth.Command{Op: auth.OpDeleteRole, Name: "app"})
+	apitest.ChangeAuth(u.T, u.Nodes[0], v2auth.Command{Op: v2auth.OpDeleteRole, Name: "app"})
 	for _, w := range append(waiters, second) {
 		w.expect(401)
 	}

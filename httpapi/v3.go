@@ -10,14 +10,14 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/witan-kv/witan/httpapi/internal/access"
-	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
+	"github.com/witan-kv/witan/httpapi/internal/api/v3api"
+	"github.com/witan-kv/witan/httpapi/internal/api/v3json"
+	"github.com/witan-kv/witan/httpapi/internal/api/v3rest"
+	"github.com/witan-kv/witan/httpapi/internal/auth/access"
+	"github.com/witan-kv/witan/httpapi/internal/auth/password"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/httpapi/internal/v3api"
-	"github.com/witan-kv/witan/httpapi/internal/v3json"
-	"github.com/witan-kv/witan/httpapi/internal/v3rest"
-	"github.com/witan-kv/witan/httpapi/password"
+	"github.com/witan-kv/witan/httpapi/internal/transport/grpcserver"
 	"github.com/witan-kv/witan/internal/apierror"
 )
 

@@ -16,8 +16,8 @@ import (
 	"github.com/witan-kv/witan/internal/buildinfo"
 )
 
-//go:generate go run ../scripts/apidoc ../docs/api.md
-//go:generate go run ../scripts/appspec openapi-app.json
+//go:generate go run ../scripts/gen/apidoc ../docs/api.md
+//go:generate go run ../scripts/gen/appspec openapi-app.json
 
 //go:embed openapi.yaml
 var document string

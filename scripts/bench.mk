@@ -22,7 +22,7 @@ bench-uses: build bin/bench bin/etcd-3.7 ## measure locks and queues over HTTP, 
 
 .PHONY: bench-waiting
 bench-waiting: build ## count the waiting clients that fit in 256 MiB, in about a minute
-	CGO_ENABLED=0 go run -trimpath ./scripts/waitbench $(ARGS)
+	CGO_ENABLED=0 go run -trimpath ./scripts/bench/waitbench $(ARGS)
 
 .PHONY: sizing
 sizing: build bin/bench ## measure stores of up to ten million keys, and clusters of up to seven members
@@ -40,9 +40,9 @@ profile: bin/bench bin/witan-torture ## record a new CPU profile for profile-gui
 bin/bench:
 	CGO_ENABLED=0 go build -trimpath -o $@ ./scripts/bench
 
-# The reference for the v3 API, optimised for the benchmark. The module scripts/v3test names its version.
-bin/etcd-3.7: scripts/v3test/go.mod
-	CGO_ENABLED=0 go -C scripts/v3test build -trimpath -o $(CURDIR)/$@ ./etcd
+# The reference for the v3 API, optimised for the benchmark. The module scripts/tests/v3test names its version.
+bin/etcd-3.7: scripts/tests/v3test/go.mod
+	CGO_ENABLED=0 go -C scripts/tests/v3test build -trimpath -o $(CURDIR)/$@ ./etcd
 
 bin/witan-$(RELEASE):
 	source=$$(scripts/release-source.sh $(RELEASE)); \

@@ -15,7 +15,7 @@ e2e e2e-main: $(JAVA_IF_CHOSEN)
 
 .PHONY: clients
 clients: $(JAVA_IF_CHOSEN) ## run the fault scenarios of the client libraries (LANGUAGES="python node" for some)
-	BUILD_FLAGS= $(QUICK_BUILD) go test -count=1 -timeout 40m -tags e2e -vet=off -parallel 4 ./scripts/clienttest $(ARGS)
+	BUILD_FLAGS= $(QUICK_BUILD) go test -count=1 -timeout 40m -tags e2e -vet=off -parallel 4 ./scripts/tests/clienttest $(ARGS)
 
 # The oldest runtimes that the libraries support, and the newest, as packages of conda-forge.
 RUNTIMES_oldest := python=3.9 nodejs=18 openjdk=17
@@ -36,4 +36,4 @@ clients-on-oldest clients-on-newest: clients-on-%:
 
 .PHONY: bench-clients
 bench-clients: build bin/java ## measure the client libraries, beside python-etcd and the Go client
-	CGO_ENABLED=0 go run -trimpath ./scripts/clientbench $(ARGS)
+	CGO_ENABLED=0 go run -trimpath ./scripts/bench/clientbench $(ARGS)

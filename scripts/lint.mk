@@ -23,7 +23,7 @@ lint: $(LINT) ## run golangci-lint
 
 .PHONY: shellcheck
 shellcheck: ## check the shell scripts of the examples, of CI and of some targets
-	shellcheck scripts/examples/*.sh scripts/clienttest/install/*.sh .ci/install .ci/run scripts/install.sh scripts/parts.sh scripts/race.sh scripts/tags.sh
+	shellcheck scripts/examples/*.sh scripts/tests/clienttest/install/*.sh .ci/install .ci/run scripts/install.sh scripts/parts.sh scripts/race.sh scripts/tags.sh
 
 .PHONY: actionlint
 actionlint: bin/tools/actionlint ## check the workflows in .github
@@ -36,18 +36,18 @@ govulncheck: bin/tools/govulncheck ## look for known vulnerabilities in the prog
 # Debian's ESLint finds its own modules only through NODE_PATH, and its default format needs more packages.
 .PHONY: console
 console: ## check the types and the style of the JavaScript of the console and of /docs, with tsc and ESLint
-	tsc -p httpapi/internal/console
-	tsc -p httpapi/apidocs
-	cd httpapi/internal/console && NODE_PATH=/usr/share/nodejs eslint --no-eslintrc -c eslintrc.js -f unix ui
-	NODE_PATH=/usr/share/nodejs eslint --no-eslintrc -c httpapi/internal/console/eslintrc.js -f unix httpapi/apidocs
+	tsc -p httpapi/internal/api/console
+	tsc -p httpapi/internal/api/apidocs
+	cd httpapi/internal/api/console && NODE_PATH=/usr/share/nodejs eslint --no-eslintrc -c eslintrc.js -f unix ui
+	NODE_PATH=/usr/share/nodejs eslint --no-eslintrc -c httpapi/internal/api/console/eslintrc.js -f unix httpapi/internal/api/apidocs
 
 .PHONY: imports
 imports: ## check which package imports which, and what comments and pages cite
-	$(QUICK_BUILD) go test -count=1 -vet=off ./scripts/repotest
+	$(QUICK_BUILD) go test -count=1 -vet=off ./scripts/tests/repotest
 
 .PHONY: spec
 spec: bin/tools/oasdiff bin/tools/apidiff ## validate the OpenAPI documents, and fail if they or a Go name break users of a release (BASE=commit for another)
-	$(QUICK_BUILD) go test -count=1 -vet=off -run '^TestDocument' ./httpapi ./scripts/appspec
+	$(QUICK_BUILD) go test -count=1 -vet=off -run '^TestDocument' ./httpapi ./scripts/gen/appspec
 	$(TEST_ENV) scripts/apidiff.sh $(BASE)
 
 .PHONY: generated
@@ -57,7 +57,7 @@ generated: ## regenerate the Go client, openapi-app.json, docs/api.md, docs/cli.
 
 .PHONY: protos
 protos: ## regenerate the Go code of the Lock and Election services from their .proto files
-	go -C scripts/protogen run . $(abspath $(wildcard httpapi/internal/v3api/*/*.proto))
+	go -C scripts/gen/protogen run . $(abspath $(wildcard httpapi/internal/api/v3api/*/*.proto))
 
 .PHONY: tools
 tools: $(LINT) ## install the linter into bin/tools

@@ -94,7 +94,7 @@ deadclients: ## check that waiters whose machines have died are dropped, in half
 
 .PHONY: firefox
 firefox: ## run the tests of the console in Firefox (Debian's firefox-esr)
-	BUILD_FLAGS= $(QUICK_BUILD) go test -timeout 20m -tags e2e -vet=off -v -run '^TestE2E' -parallel 1 ./httpapi/internal/console -firefox $(ARGS)
+	BUILD_FLAGS= $(QUICK_BUILD) go test -timeout 20m -tags e2e -vet=off -v -run '^TestE2E' -parallel 1 ./httpapi/internal/api/console -firefox $(ARGS)
 
 SIMULATE := $(QUICK_BUILD) $(REUSE_MEMORY) go test -count=1 -vet=off -v -timeout 0 ./scripts/torture/simulation
 
@@ -147,8 +147,8 @@ conformance-v2: build bin/conformance ## the v2 API with etcd 3.4 (KEYGROUPS="1 
 conformance-v3: build bin/conformance bin/test/etcd-3.7 ## the v3 API with etcd 3.7, over gRPC and JSON
 	bin/conformance --api v3 -j 4 --seeds $(SEEDS) --requests $(REQUESTS) $(ARGS)
 
-# scripts/v3test is a module of its own. Most of its time goes into compiling Kubernetes, which is faster without optimisation.
-V3TEST := cd scripts/v3test && CGO_ENABLED=0 GOFLAGS="$$(go env GOFLAGS) $(QUICK_GCFLAGS) '-gcflags=k8s.io/...=-dwarf=false -l -c=1 -N'"
+# scripts/tests/v3test is a module of its own. Most of its time goes into compiling Kubernetes, which is faster without optimisation.
+V3TEST := cd scripts/tests/v3test && CGO_ENABLED=0 GOFLAGS="$$(go env GOFLAGS) $(QUICK_GCFLAGS) '-gcflags=k8s.io/...=-dwarf=false -l -c=1 -N'"
 
 .PHONY: v3test
 v3test: build ## run etcd's Go client against witan
@@ -166,10 +166,10 @@ controlplane: build bin/test/apiserver bin/test/etcd-3.7 bin/test/etcdutl-3.7 ##
 # The linter has to compile Kubernetes and the compiler of protocols for two packages, so it skips each if it is as in the last release.
 # The API server gets only the linters that need no types, which compile nothing. make kubernetes runs the others.
 .PHONY: lint-modules
-lint-modules: $(LINT) ## run golangci-lint on the modules scripts/v3test and scripts/protogen
+lint-modules: $(LINT) ## run golangci-lint on the modules scripts/tests/v3test and scripts/gen/protogen
 	$(V3TEST) $(REUSE_MEMORY) $(TMP_IN_MEMORY) $(CURDIR)/$(LINT) run . $$(printf './%s...\n' */ | grep -v apiserver | if git diff --quiet $(RELEASE) -- kubernetes; then grep -v kubernetes; else cat; fi)
 	$(V3TEST) $(REUSE_MEMORY) $(TMP_IN_MEMORY) $(CURDIR)/$(LINT) run --fast-only ./apiserver
-	cd scripts/protogen && { git diff --quiet $(RELEASE) -- . || $(TEST_ENV) $(CURDIR)/$(LINT) run; }
+	cd scripts/gen/protogen && { git diff --quiet $(RELEASE) -- . || $(TEST_ENV) $(CURDIR)/$(LINT) run; }
 
 .PHONY: torture
 torture: build bin/torture bin/witan-torture ## a quick round of clusters under load and faults
@@ -200,7 +200,7 @@ bin/conformance bin/torture: bin/%:
 	$(TEST_ENV) go build -o $@ ./scripts/$*
 
 # etcd 3.7 and etcdutl for the checks, with the flags under which their libraries are compiled already.
-bin/test/etcd-3.7 bin/test/etcdutl-3.7: bin/test/%-3.7: scripts/v3test/go.mod scripts/v3test/%/main.go
+bin/test/etcd-3.7 bin/test/etcdutl-3.7: bin/test/%-3.7: scripts/tests/v3test/go.mod scripts/tests/v3test/%/main.go
 	$(V3TEST) $(REUSE_MEMORY) $(TMP_IN_MEMORY) go build -o $(CURDIR)/$@ ./$*
 
 .PHONY: bin/test/apiserver

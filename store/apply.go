@@ -3,7 +3,7 @@ package store
 import (
 	"fmt"
 
-	"github.com/witan-kv/witan/internal/envelope"
+	"github.com/witan-kv/witan/store/envelope"
 )
 
 // Result is the outcome of one command.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/envelope"
+	"github.com/witan-kv/witan/store/envelope"
 	"github.com/witan-kv/witan/store/internal/badgerguard"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/replicated"

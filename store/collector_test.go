@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 	"github.com/witan-kv/witan/store/internal/badgerguard"
 )
 

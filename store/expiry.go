@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/witan-kv/witan/internal/envelope"
+	"github.com/witan-kv/witan/store/envelope"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/treekey"
 	"github.com/witan-kv/witan/store/internal/wire"

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/timeindex"
+	"github.com/witan-kv/witan/store/timeindex"
 )
 
 // lastingModel compares a store that has a short history with one that has never dropped an event.

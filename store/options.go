@@ -7,8 +7,8 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/witan-kv/witan/internal/storefiles"
 	"github.com/witan-kv/witan/store/internal/replicated"
+	"github.com/witan-kv/witan/store/storefiles"
 )
 
 // Options configures a Store. Dir and Groups are required.

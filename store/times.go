@@ -7,8 +7,8 @@ import (
 	"sort"
 	"time"
 
-	"github.com/witan-kv/witan/internal/timeindex"
 	"github.com/witan-kv/witan/store/internal/lasting"
+	"github.com/witan-kv/witan/store/timeindex"
 )
 
 // Times pins the history for a search by time. The caller releases it.

@@ -1,6 +1,6 @@
 // Package clustertest runs whole clusters in one process for tests.
 //
-// In a test of internal/simtest they run on its fake clock and network, and otherwise in real time on loopback.
+// In a test of internal/testutil/simtest they run on its fake clock and network, and otherwise in real time on loopback.
 package clustertest
 
 import (
@@ -18,8 +18,8 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/offline"
-	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 	"github.com/witan-kv/witan/store"
 )
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/internal/ctxtime"
+	"github.com/witan-kv/witan/internal/util/ctxtime"
 )
 
 // ErrFull means that all members of the cluster have registered, and the caller is not one of them.

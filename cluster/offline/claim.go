@@ -10,8 +10,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/internal/datafiles"
-	"github.com/witan-kv/witan/internal/dirglob"
-	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/util/dirglob"
+	"github.com/witan-kv/witan/internal/util/durable"
 )
 
 // This file has what a restore does to the data directory before it fills it, and after a failure.

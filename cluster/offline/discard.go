@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/internal/dirglob"
+	"github.com/witan-kv/witan/internal/util/dirglob"
 	"github.com/witan-kv/witan/store"
 )
 

@@ -7,10 +7,10 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/etcdsnap"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/internal/origin"
-	"github.com/witan-kv/witan/internal/v3auth"
 	"github.com/witan-kv/witan/store/backup"
 )
 
@@ -62,7 +62,7 @@ func export(ctx context.Context, c *Config, r io.Reader, to *os.File, checkSpace
 		return x, err
 	}
 	defer in.Close()
-	v2Users, v2Err := auth.Decode(in.Info().Auth)
+	v2Users, v2Err := v2auth.Decode(in.Info().Auth)
 	v3Users, v3Err := v3auth.Decode(in.Info().FlatAuth)
 	if err := errors.Join(v2Err, v3Err); err != nil {
 		return x, err

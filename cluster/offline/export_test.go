@@ -13,12 +13,12 @@ import (
 	"github.com/rs/zerolog"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/offline"
+	"github.com/witan-kv/witan/cluster/v2auth"
 	"github.com/witan-kv/witan/internal/origin"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // exported runs an export into a new directory, and returns the snapshot. Nothing else may be left there.
@@ -100,7 +100,7 @@ func TestExportAfterCrashHasUsers(t *testing.T) {
 		simtest.Run(t, func(t *testing.T) {
 			c := clustertest.Start(t, clustertest.Options{Members: members})
 			time.Sleep(10*time.Second + 70*time.Millisecond)
-			_, _, err := c.Nodes[members-1].ChangeAuth(t.Context(), &auth.Command{Op: auth.OpCreateRole, Name: "last"})
+			_, _, err := c.Nodes[members-1].ChangeAuth(t.Context(), &v2auth.Command{Op: v2auth.OpCreateRole, Name: "last"})
 			must(t, err)
 			time.Sleep(10 * time.Millisecond) // no file is being written
 			file, _ := exportDir(t, c.CopyData(members-1))

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/internal/pipe"
+	"github.com/witan-kv/witan/internal/util/pipe"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/backup"
 )

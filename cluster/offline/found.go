@@ -8,8 +8,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/bootstrap"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/internal/durable"
-	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
+	"github.com/witan-kv/witan/internal/util/durable"
 )
 
 // Found creates the data directory of the only member of a new, empty cluster. The cluster begins with auth

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/witan-kv/witan/internal/timeindex"
+	"github.com/witan-kv/witan/store/timeindex"
 )
 
 // lastWrite returns the time of the newest write in the histories of the open stores, or the zero time. A history

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/internal/origin"
-	"github.com/witan-kv/witan/internal/v3auth"
 	"github.com/witan-kv/witan/store/backup"
 )
 

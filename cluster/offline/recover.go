@@ -14,9 +14,9 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/origin"
+	"github.com/witan-kv/witan/internal/util/durable"
 	"github.com/witan-kv/witan/store"
 )
 

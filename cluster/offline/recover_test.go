@@ -14,14 +14,14 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/offline"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -70,7 +70,7 @@ var keptChanges = map[string]change{
 	},
 	"a v2 role": {
 		func(ctx context.Context, _ *testing.T, n *cluster.Node) error {
-			_, _, err := n.ChangeAuth(ctx, &auth.Command{Op: auth.OpCreateRole, Name: "last"})
+			_, _, err := n.ChangeAuth(ctx, &v2auth.Command{Op: v2auth.OpCreateRole, Name: "last"})
 			return err
 		},
 		func(_ *testing.T, n *cluster.Node) bool {

@@ -8,10 +8,10 @@ import (
 	"path/filepath"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/internal/dirglob"
-	"github.com/witan-kv/witan/internal/durable"
-	"github.com/witan-kv/witan/internal/storefiles"
+	"github.com/witan-kv/witan/internal/util/dirglob"
+	"github.com/witan-kv/witan/internal/util/durable"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/storefiles"
 )
 
 // replaceDamaged quarantines a damaged store. A repaired copy takes its place, if that passes verification. The copy

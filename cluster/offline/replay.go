@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/archive"
 	"github.com/witan-kv/witan/cluster/internal/v3group"
-	"github.com/witan-kv/witan/internal/archive"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/backup"
 )

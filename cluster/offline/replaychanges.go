@@ -8,14 +8,14 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
+	"github.com/witan-kv/witan/cluster/archive"
 	"github.com/witan-kv/witan/cluster/internal/proposal"
 	"github.com/witan-kv/witan/cluster/internal/v2groups"
 	"github.com/witan-kv/witan/cluster/internal/v3group"
-	"github.com/witan-kv/witan/internal/archive"
 	"github.com/witan-kv/witan/internal/keyrange"
-	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/flat"
+	"github.com/witan-kv/witan/store/v3kv"
 )
 
 // replayChanges is Replay, and reports the changes of the key prefix and its descendants, and the removals of its ancestors.

@@ -13,13 +13,13 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/bootstrap"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/internal/v2groups"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/v3auth"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/backup"
 )
@@ -107,7 +107,7 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 	id.FirstIndex, id.Lineage, id.ClaimsV3 = first.index, lineage, info.FoundedWithV3
 	inheritV3(id)
 	id.V3Auth = v3Users
-	if id.Auth, err = auth.Decode(info.Auth); err != nil {
+	if id.Auth, err = v2auth.Decode(info.Auth); err != nil {
 		return Restored{}, err
 	}
 	if err := id.Save(c.DataDir); err != nil {

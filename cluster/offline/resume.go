@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/util/shell"
 )
 
 // salvageInterrupted finishes an interrupted recovery, even if its log is damaged.

@@ -14,8 +14,8 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
-	"github.com/witan-kv/witan/internal/durable"
-	"github.com/witan-kv/witan/internal/strictjson"
+	"github.com/witan-kv/witan/internal/util/durable"
+	"github.com/witan-kv/witan/internal/util/strictjson"
 	"github.com/witan-kv/witan/store"
 )
 

@@ -15,11 +15,11 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/offline"
-	"github.com/witan-kv/witan/internal/durable"
-	"github.com/witan-kv/witan/internal/simtest"
-	"github.com/witan-kv/witan/internal/storefiles"
-	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
+	"github.com/witan-kv/witan/internal/util/durable"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/storefiles"
 )
 
 // lastCopy returns a stopped member with a key of each API and a role. Its log has a blob, and the role in

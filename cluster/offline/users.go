@@ -3,8 +3,8 @@ package offline
 import (
 	"cmp"
 
-	"github.com/witan-kv/witan/cluster/auth"
-	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 )
 
 // UserReport describes the users and roles of one API. In a report, TreeUsers are those of v2, and FlatUsers those of v3.
@@ -14,7 +14,7 @@ type UserReport struct {
 }
 
 // userReports describes the tables of both APIs, which may be nil.
-func userReports(v2 *auth.Table, v3 *v3auth.Table) (tree, flat UserReport) {
+func userReports(v2 *v2auth.Table, v3 *v3auth.Table) (tree, flat UserReport) {
 	if v2 != nil {
 		tree = UserReport{Users: len(v2.Users), Roles: len(v2.Roles), Enabled: v2.Enabled}
 	}
@@ -25,7 +25,7 @@ func userReports(v2 *auth.Table, v3 *v3auth.Table) (tree, flat UserReport) {
 }
 
 // users returns the tables of both APIs, which may be nil. Restored users may not be in the log yet.
-func (m *member) users() (*auth.Table, *v3auth.Table) {
+func (m *member) users() (*v2auth.Table, *v3auth.Table) {
 	t := m.loggedMeta.Table()
 	return cmp.Or(t.Auth, m.id.Auth), cmp.Or(t.V3Auth, m.id.V3Auth)
 }
@@ -33,7 +33,7 @@ func (m *member) users() (*auth.Table, *v3auth.Table) {
 func isUnified(v3 *v3auth.Table) bool { return v3 != nil && v3.Unified }
 
 // encodeUsers returns the tables of both APIs, which may be nil, as a backup has them.
-func encodeUsers(v2 *auth.Table, v3 *v3auth.Table) (tree, flat string) {
+func encodeUsers(v2 *v2auth.Table, v3 *v3auth.Table) (tree, flat string) {
 	if v2 != nil {
 		tree = v2.Encode()
 	}

@@ -13,9 +13,9 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/internal/groupstore"
 	"github.com/witan-kv/witan/cluster/internal/proposal"
-	"github.com/witan-kv/witan/internal/timeindex"
 	"github.com/witan-kv/witan/store/backup"
 	"github.com/witan-kv/witan/store/flat"
+	"github.com/witan-kv/witan/store/timeindex"
 )
 
 // This file has what restores and recoveries do for the v3 key space of the v3 API.

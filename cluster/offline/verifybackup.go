@@ -6,8 +6,8 @@ import (
 	"io"
 	"os"
 
-	"github.com/witan-kv/witan/cluster/auth"
-	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/store/backup"
 )
 
@@ -30,7 +30,7 @@ func VerifyBackup(ctx context.Context, r io.Reader) (BackupReport, error) {
 		return BackupReport{}, err
 	}
 	defer in.Close()
-	v2Users, v2Err := auth.Decode(in.Info().Auth)
+	v2Users, v2Err := v2auth.Decode(in.Info().Auth)
 	v3Users, v3Err := v3auth.Decode(in.Info().FlatAuth)
 	if err = errors.Join(v2Err, v3Err); err == nil {
 		err = readToEnd(in)
@@ -39,7 +39,7 @@ func VerifyBackup(ctx context.Context, r io.Reader) (BackupReport, error) {
 }
 
 // reportOf describes what has been read of a source, and its users.
-func reportOf(in source, v2Users *auth.Table, v3Users *v3auth.Table) BackupReport {
+func reportOf(in source, v2Users *v2auth.Table, v3Users *v3auth.Table) BackupReport {
 	treeUsers, flatUsers := userReports(v2Users, v3Users)
 	return BackupReport{
 		Info: in.Info(), Nodes: in.Nodes(), FlatKeys: in.FlatKeys(), Leases: in.Leases(), FlatUsers: flatUsers, TreeUsers: treeUsers,

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/witan-kv/witan/internal/archive"
+	"github.com/witan-kv/witan/cluster/archive"
 )
 
 // ReadClock reads the clock of the member at a peer URL, to about half a second. It uses the Date

@@ -11,10 +11,10 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/leadrank"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/lastaddr"
-	"github.com/witan-kv/witan/internal/leadrank"
-	"github.com/witan-kv/witan/internal/unixsocket"
+	"github.com/witan-kv/witan/internal/util/lastaddr"
+	"github.com/witan-kv/witan/internal/util/unixsocket"
 )
 
 // TLS encrypts and authenticates the connections of https peer URLs.

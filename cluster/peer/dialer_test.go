@@ -10,8 +10,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/httpapi/tlsconn"
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
 	"github.com/witan-kv/witan/internal/testutil/tlsserver"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
 
 // loopback is a Network on which every host is 127.0.0.1. It cannot listen.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/witan-kv/witan/internal/unixsocket"
+	"github.com/witan-kv/witan/internal/util/unixsocket"
 )
 
 // DNS lags behind a member that moves, so each handshake also yields addresses at which to look for members.

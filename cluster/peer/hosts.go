@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/witan-kv/witan/internal/hostcheck"
+	"github.com/witan-kv/witan/internal/util/hostcheck"
 )
 
 // onLoopbackKey is the context key of a bool that says whether a request's listener is bound to a loopback address.

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/witan-kv/witan/internal/beat"
+	"github.com/witan-kv/witan/internal/util/beat"
 )
 
 // The intervals at which a member looks after its lanes to another member.

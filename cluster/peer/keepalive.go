@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/witan-kv/witan/internal/beat"
+	"github.com/witan-kv/witan/internal/util/beat"
 )
 
 // If a host or a middlebox forgets a connection, TCP retransmits for a quarter of an hour before it

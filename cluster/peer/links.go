@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/witan-kv/witan/internal/wakeup"
+	"github.com/witan-kv/witan/internal/util/wakeup"
 )
 
 // A member keeps its connections to every other member open, whether or not it has anything to send.

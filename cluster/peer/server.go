@@ -11,8 +11,8 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/witan-kv/witan/internal/hostcheck"
 	"github.com/witan-kv/witan/internal/sampling"
+	"github.com/witan-kv/witan/internal/util/hostcheck"
 )
 
 // Info supplies the responses of the peer port's HTTP endpoints.

@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/httpapi/audit"
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
 
 // canary is a password that must not be found anywhere.

@@ -10,9 +10,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
 
 // TestE2EGiveClusterAKey follows "Giving a cluster a key" in docs/without-key.md.
@@ -47,7 +47,7 @@ func giveClusterAKey(t *testing.T, scheme, users string) {
 		}
 		ready(t, members)
 	}
-	patient := "export PATH=$PATH:" + filepath.Dir(witantest.Binary(t, "witanctl")) + " WITANCTL_TIMEOUT=1m WITANCTL_TOTAL_TIMEOUT=1m; "
+	patient := "export PATH=$PATH:" + filepath.Dir(binaries.Binary(t, "witanctl")) + " WITANCTL_TIMEOUT=1m WITANCTL_TOTAL_TIMEOUT=1m; "
 	before, after := patient+"export WITANCTL_ENDPOINTS="+scheme+clients[0]+"; ", patient+". ./root.env; "
 	var certs []string
 	if scheme == "https://" {

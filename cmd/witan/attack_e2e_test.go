@@ -27,8 +27,8 @@ import (
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
 
 // attackedCluster is two members that may open 256 files each. Member 0 is

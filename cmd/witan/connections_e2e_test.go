@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
 
 var connections = flag.Int("connections", 100, "how many watches TestE2EManyConnections opens")

@@ -20,17 +20,17 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/testutil/launch"
 	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/internal/testutil/tlsserver"
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
 
 // startEtcd starts etcd 3.4 with a fresh data directory.
 func startEtcd(t *testing.T, client string, flags ...string) {
 	t.Helper()
-	launch.ForTest(t, exec.Command(witantest.Program(t, "etcd"), append([]string{
+	launch.ForTest(t, exec.Command(binaries.Program(t, "etcd"), append([]string{
 		"--enable-v2", "--data-dir", t.TempDir(), "--listen-client-urls", client, "--advertise-client-urls", client,
 	}, flags...)...))
 }

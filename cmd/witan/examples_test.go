@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/internal/testutil/agedtest"
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 )
 
 // example is a command in a document, with its expected output.
@@ -19,8 +19,8 @@ type example struct{ command, want string }
 // session of the settings guide. In what they should print, "…" stands for anything on the line.
 func TestReadme(t *testing.T) {
 	t.Parallel()
-	witantest.Program(t, "curl")
-	witantest.Program(t, "jq")
+	binaries.Program(t, "curl")
+	binaries.Program(t, "jq")
 	all := examples(t, "../../README.md")
 	if len(all) < 5 {
 		t.Fatalf("found only %d examples", len(all))
@@ -36,7 +36,7 @@ func TestReadme(t *testing.T) {
 // TestKeysPage types the examples of the page on keys into one shell, beside a new member.
 func TestKeysPage(t *testing.T) {
 	t.Parallel()
-	witantest.Program(t, "curl")
+	binaries.Program(t, "curl")
 	all := examples(t, "../../docs/keys.md")
 	if len(all) < 20 {
 		t.Fatalf("found only %d examples", len(all))
@@ -77,7 +77,7 @@ func runCurlPage(t *testing.T, page string, atLeast int) {
 // runExample runs an example after it has replaced the URLs in it.
 func runExample(t *testing.T, e example, real *strings.Replacer) {
 	t.Helper()
-	witantest.Program(t, "curl")
+	binaries.Program(t, "curl")
 	command := real.Replace(e.command) + " --silent --show-error --max-time 30"
 	out, err := exec.CommandContext(t.Context(), "sh", "-c", command).Output()
 	if err != nil {

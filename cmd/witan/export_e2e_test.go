@@ -16,7 +16,7 @@ import (
 	"go.etcd.io/etcd/client/v3/snapshot"
 	"go.uber.org/zap"
 
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 )
 
 var moreEtcds = flag.String("etcds", "", "further releases for TestE2EExport, as ETCD=ETCDUTL,ETCD=ETCDUTL")
@@ -88,7 +88,7 @@ func restoreInEtcd(t *testing.T, etcd, tool, file string) (url string) {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "etcd")
 	for _, args := range [][]string{{"snapshot", "status", file}, {"snapshot", "restore", file, "--data-dir", dir}} {
-		cmd := exec.CommandContext(testContext(t), witantest.Program(t, tool), args...)
+		cmd := exec.CommandContext(testContext(t), binaries.Program(t, tool), args...)
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("%s: %v\n%s", cmd, err, out)
 		}

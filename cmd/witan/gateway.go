@@ -10,7 +10,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
 	"github.com/witan-kv/witan/cmd/witan/internal/systemd"
 	"github.com/witan-kv/witan/httpapi/gateway"
-	"github.com/witan-kv/witan/internal/settinglog"
+	"github.com/witan-kv/witan/internal/util/settinglog"
 )
 
 // runGateway forwards client requests to the members of a cluster (docs/internals/v2-contract.md §5.8). It returns nil

@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // endpointsOf returns the members that a gateway uses, in order of preference.
@@ -337,7 +337,7 @@ func TestGatewayMistakes(t *testing.T) {
 // TestPagesThroughGateway runs the requests of the tutorial and of the page about gateways against
 // one.
 func TestPagesThroughGateway(t *testing.T) {
-	witantest.Program(t, "curl")
+	binaries.Program(t, "curl")
 	f := append(peerFlags(t, "default"), clientFlags(t)...)
 	a := startProcess(t, t.TempDir(), f...)
 	g := startProcess(t, t.TempDir(), "--proxy", "on", "--initial-cluster", "default="+f[3])

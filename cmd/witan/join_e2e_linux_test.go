@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // site runs command lines in one directory, with the addresses $A to $D for its machines.
@@ -23,9 +23,9 @@ type site struct {
 
 func newSite(t *testing.T) *site {
 	t.Helper()
-	witantest.Program(t, "curl")
+	binaries.Program(t, "curl")
 	s := &site{t: t, dir: t.TempDir()}
-	if err := os.Symlink(witantest.Binary(t, "witanctl"), filepath.Join(s.dir, "witanctl")); err != nil {
+	if err := os.Symlink(binaries.Binary(t, "witanctl"), filepath.Join(s.dir, "witanctl")); err != nil {
 		t.Fatal(err)
 	}
 	s.env = []string{"PATH=" + s.dir + ":" + os.Getenv("PATH"), "WITANCTL_TIMEOUT=1m", "WITANCTL_TOTAL_TIMEOUT=1m"}

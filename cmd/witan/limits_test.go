@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
 
 func TestOneClientGetsTheWholeLimit(t *testing.T) {

@@ -21,7 +21,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/cmd/witan/internal/fdlimit"
 	"github.com/witan-kv/witan/httpapi/httpserver"
-	"github.com/witan-kv/witan/internal/unixsocket"
+	"github.com/witan-kv/witan/internal/util/unixsocket"
 )
 
 // port is a listener with the schemes that are served on it.

@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/timerslack"
 	_ "github.com/witan-kv/witan/cmd/witan/internal/workdir"
 	"github.com/witan-kv/witan/internal/buildinfo"
-	"github.com/witan-kv/witan/internal/timefmt"
+	"github.com/witan-kv/witan/internal/util/timefmt"
 )
 
 // The linker can set both; see the Makefile.

@@ -8,14 +8,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // TestE2EMembersWithEtcdctlV3 replaces the only member of a cluster by way of a learner, with the real
 // etcdctl and the settings that it prints.
 func TestE2EMembersWithEtcdctlV3(t *testing.T) {
-	witantest.Program(t, "etcdctl")
+	binaries.Program(t, "etcdctl")
 	try := func(endpoint string, args ...string) string {
 		cmd := exec.CommandContext(t.Context(), "etcdctl", args...)
 		cmd.Env = append(os.Environ(), "ETCDCTL_API=3", "ETCDCTL_ENDPOINTS="+endpoint, "ETCDCTL_COMMAND_TIMEOUT=1m", "ETCDCTL_DIAL_TIMEOUT=1m")

@@ -22,8 +22,8 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
 
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
 
 // Writes whose clients give up while a member or a gateway is paused are not applied when it wakes.

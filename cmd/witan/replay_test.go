@@ -18,7 +18,7 @@ import (
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/witan-kv/witan/internal/agefile"
+	"github.com/witan-kv/witan/internal/util/agefile"
 	"github.com/witan-kv/witan/store/backup"
 )
 

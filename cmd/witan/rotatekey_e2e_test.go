@@ -13,9 +13,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/pemfile"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/util/pemfile"
 )
 
 // keyDir is the directory of an operator who has run witan init.
@@ -77,8 +77,8 @@ func (c certClient) writeDuring(urls []string, password string, step func()) {
 // TestE2EReplaceClusterKey follows docs/security.md with three members and a gateway.
 func TestE2EReplaceClusterKey(t *testing.T) {
 	t.Parallel()
-	witantest.Program(t, "curl")
-	witantest.Program(t, "etcdctl")
+	binaries.Program(t, "curl")
+	binaries.Program(t, "etcdctl")
 	d, first := keyDir{t, t.TempDir()}, freeHTTPS(t)
 	var members []*process
 	for i, peer := range []string{first, freeHTTPS(t), freeHTTPS(t)} {
@@ -130,7 +130,7 @@ func TestE2EReplaceClusterKey(t *testing.T) {
 	}
 
 	// The key alone sets root's password anew.
-	d.run("echo anew | "+witantest.Binary(t, "witanctl")+" --timeout 1m --cluster-key cluster.key user passwd root --endpoints", urls[2])
+	d.run("echo anew | "+binaries.Binary(t, "witanctl")+" --timeout 1m --cluster-key cluster.key user passwd root --endpoints", urls[2])
 	d.run("curl -fsS --cacert ca.crt -u root:anew", gateway.url+"/v2/keys/k")
 	for _, m := range append(members, gateway) {
 		if strings.Contains(m.Log(), password) {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
-	"github.com/witan-kv/witan/internal/settinglog"
+	"github.com/witan-kv/witan/internal/util/settinglog"
 )
 
 // run runs a subcommand, or serves until ctx ends or an error occurs, and returns the exit status.

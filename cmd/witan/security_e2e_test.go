@@ -12,16 +12,16 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
 
 // TestE2ESecurityPage runs the ten lines of docs/without-key.md and the commands below them.
 func TestE2ESecurityPage(t *testing.T) {
 	t.Parallel()
 	for _, program := range []string{"openssl", "curl", "etcdctl"} {
-		witantest.Program(t, program)
+		binaries.Program(t, program)
 	}
 	text, script := keylessSection(t, "Mutual TLS in ten lines")
 	if n := strings.Count(script, "\n"); n != 10 {

@@ -17,8 +17,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // slowLink is a connection that reads at most 600 kB/s.
@@ -61,8 +61,8 @@ func TestE2EPausedClientsOfAGateway(t *testing.T) {
 	t.Parallel()
 	const paused = 6
 	flags := []string{"--memory-limit", "256MiB", "--write-timeout", "4s"}
-	member := witantest.Start(t, flags...)
-	gateway := witantest.StartGateway(t, member, flags...)
+	member := binaries.Start(t, flags...)
+	gateway := binaries.StartGateway(t, member, flags...)
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	healthy := watchOnce(ctx, t, gateway.URL, "quiet")

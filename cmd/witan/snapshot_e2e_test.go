@@ -21,7 +21,7 @@ import (
 	"go.etcd.io/etcd/client/v3/snapshot"
 	"go.uber.org/zap"
 
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 )
 
 var (
@@ -109,7 +109,7 @@ func requestV2(t *testing.T, method, url, password, body string, want int) strin
 func startEtcdV3(t *testing.T, program, dir string) (url string, stop func()) {
 	t.Helper()
 	url, peer := freeURL(t), freeURL(t)
-	cmd := exec.Command(witantest.Program(t, program), "--data-dir", dir, "--listen-client-urls", url, "--advertise-client-urls", url,
+	cmd := exec.Command(binaries.Program(t, program), "--data-dir", dir, "--listen-client-urls", url, "--advertise-client-urls", url,
 		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default="+peer,
 		"--bcrypt-cost", "4", "--unsafe-no-fsync")
 	p := launchCommand(t, cmd)
@@ -120,7 +120,7 @@ func startEtcdV3(t *testing.T, program, dir string) (url string, stop func()) {
 // saveSnapshot runs `etcdctl snapshot save` as root, and returns the file.
 func saveSnapshot(t *testing.T, url string) string {
 	t.Helper()
-	witantest.Program(t, "etcdctl")
+	binaries.Program(t, "etcdctl")
 	file := filepath.Join(t.TempDir(), "snapshot.db")
 	cmd := exec.CommandContext(testContext(t), "etcdctl", "--endpoints", url, "--user", "root:"+rootPassword, "--dial-timeout", "1m", "snapshot", "save", file)
 	cmd.Env = append(os.Environ(), "ETCDCTL_API=3")

@@ -19,10 +19,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/testutil/freeport"
 	"github.com/witan-kv/witan/internal/testutil/launch"
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 var (
@@ -34,7 +34,7 @@ var (
 // moves and removes members that are configured only by ETCD_* variables. testdata/story.txt is the
 // expected transcript, with placeholders for addresses and IDs.
 func TestStory(t *testing.T) {
-	witantest.Program(t, "etcdctl")
+	binaries.Program(t, "etcdctl")
 	s := newStory(t)
 	first := []string{"etcd_node1", "etcd_node2", "etcd_node3"}
 	s.remark("Three members, by their environment alone.")

@@ -12,16 +12,16 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/testutil/launch"
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
 
 // TestE2EStoryV3 follows the operations guide as TestStory does, with ETCDCTL_API=3, and then uses the other commands
 // of etcdctl. With -story-server it shows that etcd 3.7 responds alike.
 func TestE2EStoryV3(t *testing.T) {
-	witantest.Program(t, "etcdctl")
+	binaries.Program(t, "etcdctl")
 	for _, scheme := range []string{"http", "https"} {
 		t.Run(scheme, func(t *testing.T) {
 			t.Parallel()

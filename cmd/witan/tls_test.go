@@ -14,8 +14,8 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
 
 func freeHTTPS(t *testing.T) string {

@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
-	"github.com/witan-kv/witan/internal/settinglog"
+	"github.com/witan-kv/witan/internal/util/settinglog"
 )
 
 // openTokens reads the flags for the tokens of the v3 API. Wrong ones keep a new member from starting.

@@ -14,8 +14,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/testutil/launch"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 const tutorialPage = "../../docs/tutorial.md"
@@ -24,7 +24,7 @@ const tutorialPage = "../../docs/tutorial.md"
 // and compares what each command prints.
 func TestTutorial(t *testing.T) {
 	t.Parallel()
-	witantest.Program(t, "curl")
+	binaries.Program(t, "curl")
 	ports := newTutorialPorts(t)
 	// The last command on the page stops the members. That the shell can wait for them proves that it does.
 	typeIntoShell(t, tutorialSteps(t), ports.replace, append(ports.environment(), pathWithWitanctl(t)))
@@ -33,7 +33,7 @@ func TestTutorial(t *testing.T) {
 // pathWithWitanctl returns a setting of PATH under which a shell finds witanctl.
 func pathWithWitanctl(t *testing.T) string {
 	dir := t.TempDir()
-	if err := os.Symlink(witantest.Binary(t, "witanctl"), filepath.Join(dir, "witanctl")); err != nil {
+	if err := os.Symlink(binaries.Binary(t, "witanctl"), filepath.Join(dir, "witanctl")); err != nil {
 		t.Fatal(err)
 	}
 	return "PATH=" + dir + ":" + os.Getenv("PATH")

@@ -9,14 +9,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // TestE2EEtcdctlV3 runs the real etcdctl with its default API against a member
 // and a gateway.
 func TestE2EEtcdctlV3(t *testing.T) {
-	witantest.Program(t, "etcdctl")
+	binaries.Program(t, "etcdctl")
 	client, peer := freeURL(t), freeURL(t)
 	startProcess(t, t.TempDir(), "--name", "a", "--groups", "2", "--listen-client-urls", client, "--advertise-client-urls", client,
 		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer)

@@ -8,13 +8,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 )
 
 func TestE2EForbiddenWorkingDirectory(t *testing.T) {
 	args := []string{"-c", `chmod 0 . && exec "$@" --version`, "sh"}
 	if os.Getuid() == 0 { // root may enter anything, unless it gives up its capabilities
-		args = append(args, witantest.Program(t, "setpriv"), "--bounding-set=-all", "--inh-caps=-all")
+		args = append(args, binaries.Program(t, "setpriv"), "--bounding-set=-all", "--inh-caps=-all")
 	}
 	cmd := exec.Command("sh", append(args, "witan")...)
 	cmd.Dir = t.TempDir()

@@ -17,9 +17,9 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 	"google.golang.org/grpc"
 
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
 	"github.com/witan-kv/witan/internal/clusterkey"
 	"github.com/witan-kv/witan/internal/testutil/tlsserver"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
 
 const (

@@ -7,12 +7,12 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 )
 
 func TestE2EExtensionsAgainstEtcd(t *testing.T) {
 	t.Parallel()
-	params := scriptParams(witantest.StartEtcd(t).URL)
+	params := scriptParams(binaries.StartEtcd(t).URL)
 	params.Files = []string{"testdata/etcd.txtar"}
 	testscript.Run(t, params)
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 )
 
 // outcome is what one command line of testdata/etcdctl.txtar did.
@@ -25,9 +25,9 @@ type outcome struct {
 // TestE2EEtcdctl runs one script with etcdctl and then with witanctl under that
 // name. The server is emptied in between, so that even the indexes are equal.
 func TestE2EEtcdctl(t *testing.T) {
-	m := witantest.Start(t, "--bcrypt-cost", "4", "--auth-guest", "all")
-	dead := []string{"DEAD=http://" + witantest.FreeAddr(t), "MOVED=http://" + witantest.FreeAddr(t) + ",http://" + witantest.FreeAddr(t)}
-	want := recordOutcomes(t, m, witantest.Program(t, "etcdctl"), dead)
+	m := binaries.Start(t, "--bcrypt-cost", "4", "--auth-guest", "all")
+	dead := []string{"DEAD=http://" + binaries.FreeAddr(t), "MOVED=http://" + binaries.FreeAddr(t) + ",http://" + binaries.FreeAddr(t)}
+	want := recordOutcomes(t, m, binaries.Program(t, "etcdctl"), dead)
 	m.Kill()
 	if err := os.RemoveAll(m.DataDir); err != nil {
 		t.Fatal(err)
@@ -59,13 +59,13 @@ func TestE2EEtcdctl(t *testing.T) {
 // linkAsEtcdctl returns the path of witanctl under that name.
 func linkAsEtcdctl(t *testing.T) string {
 	link := filepath.Join(t.TempDir(), "etcdctl")
-	if err := os.Symlink(witantest.Binary(t, "witanctl"), link); err != nil {
+	if err := os.Symlink(binaries.Binary(t, "witanctl"), link); err != nil {
 		t.Fatal(err)
 	}
 	return link
 }
 
-func recordOutcomes(t *testing.T, m *witantest.Member, program string, vars []string) (outcomes []outcome) {
+func recordOutcomes(t *testing.T, m *binaries.Member, program string, vars []string) (outcomes []outcome) {
 	record := func(ts *testscript.TestScript, reason string, args []string) {
 		code := exitCode(ts, program, append([]string{"--timeout=1m", "--total-timeout=1m"}, args...)...)
 		result := fmt.Sprintf("exit %d, stdout %q, stderr %q", code, withoutClock(ts.ReadFile("stdout")), withoutClock(warnings.ReplaceAllString(ts.ReadFile("stderr"), "")))

@@ -13,7 +13,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 )
 
 // v3Outcome is what one command line of testdata/etcdctl_v3.txtar did.
@@ -26,8 +26,8 @@ type v3Outcome struct {
 // TestE2EEtcdctlV3 runs one script with etcdctl and then with witanctl under that name. The server
 // is emptied in between, so that revisions and the ids of member and cluster are equal.
 func TestE2EEtcdctlV3(t *testing.T) {
-	m := witantest.Start(t, "--bcrypt-cost", "4")
-	want := recordV3(t, m, witantest.Program(t, "etcdctl"))
+	m := binaries.Start(t, "--bcrypt-cost", "4")
+	want := recordV3(t, m, binaries.Program(t, "etcdctl"))
 	m.Kill()
 	if err := os.RemoveAll(m.DataDir); err != nil {
 		t.Fatal(err)
@@ -86,12 +86,12 @@ func related(want, got v3Outcome) bool {
 // recordV3 runs the script. The first argument of a line may set a variable. It has one more command:
 //
 //	random NAME REGEXP   capture for an id that the server has drawn, which is then masked
-func recordV3(t *testing.T, m *witantest.Member, program string) (outcomes []v3Outcome) {
+func recordV3(t *testing.T, m *binaries.Member, program string) (outcomes []v3Outcome) {
 	params := scriptParams()
 	params.Files = []string{"testdata/etcdctl_v3.txtar"}
 	params.Setup = func(env *testscript.Env) error {
 		env.Vars = append(env.Vars, "ETCDCTL_API=3", "ETCDCTL_ENDPOINTS="+strings.TrimPrefix(m.URL, "http://"),
-			"ETCDCTL_DIAL_TIMEOUT=1m", "ETCDCTL_COMMAND_TIMEOUT=1m", "GORACE=atexit_sleep_ms=0", "PROGRAM="+program, "PEER=http://"+witantest.FreeAddr(t))
+			"ETCDCTL_DIAL_TIMEOUT=1m", "ETCDCTL_COMMAND_TIMEOUT=1m", "GORACE=atexit_sleep_ms=0", "PROGRAM="+program, "PEER=http://"+binaries.FreeAddr(t))
 		return nil
 	}
 	for relation, reasons := range map[string]int{"same": 0, "alike": 0, "extends": 1, "differs": 1} {

@@ -14,25 +14,25 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/testutil/launch"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 func TestE2ELimitsAndRoles(t *testing.T) {
-	tight := witantest.StartCluster(t, 1, "--max-value-bytes", "1000", "--max-key-bytes", "200", "--max-batch-bytes", "2000",
+	tight := binaries.StartCluster(t, 1, "--max-value-bytes", "1000", "--max-key-bytes", "200", "--max-batch-bytes", "2000",
 		"--bcrypt-cost", "4", "--auth-guest", "none", "--initial-cluster-token", "tight")
-	runClusterScript(t, "limits", tight, "ROOMY="+witantest.Start(t).URL, "LONG="+strings.Repeat("x", 192))
+	runClusterScript(t, "limits", tight, "ROOMY="+binaries.Start(t).URL, "LONG="+strings.Repeat("x", 192))
 }
 
 func TestE2EEscapes(t *testing.T) {
-	witantest.Program(t, "script")
-	runClusterScript(t, "escapes", witantest.StartCluster(t, 1))
+	binaries.Program(t, "script")
+	runClusterScript(t, "escapes", binaries.StartCluster(t, 1))
 }
 
 func TestE2EExports(t *testing.T) {
-	witantest.Program(t, "etcdctl")
-	witantest.Program(t, "curl")
-	runClusterScript(t, "exports", witantest.StartCluster(t, 1), "ETCD="+witantest.StartEtcd(t).URL)
+	binaries.Program(t, "etcdctl")
+	binaries.Program(t, "curl")
+	runClusterScript(t, "exports", binaries.StartCluster(t, 1), "ETCD="+binaries.StartEtcd(t).URL)
 }
 
 // TestE2ELoadMemory compares a large file with a small one, which leaves out what the program itself takes.
@@ -40,7 +40,7 @@ func TestE2ELoadMemory(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("SKIPPED: Maxrss has another unit")
 	}
-	program, m := witantest.Binary(t, "witanctl"), witantest.Start(t)
+	program, m := binaries.Binary(t, "witanctl"), binaries.Start(t)
 	for name, parts := range map[string][3]string{
 		"map.json":  {`{"top":{`, `"key%07d":"%080[1]d",`, `"last":1}}`},
 		"map.yaml":  {"top:\n", "  key%07d: v%080[1]d\n", ""},
@@ -77,12 +77,12 @@ func TestE2ELoadMemory(t *testing.T) {
 }
 
 func TestE2ELoadObeysSIGTERM(t *testing.T) {
-	cmd := exec.Command(witantest.Binary(t, "witanctl"), "load", "-", "/a")
+	cmd := exec.Command(binaries.Binary(t, "witanctl"), "load", "-", "/a")
 	var document strings.Builder
 	for i := range 40_000 {
 		fmt.Fprintf(&document, "name%d: value\n", i)
 	}
-	cmd.Env, cmd.Stdin = testEnv(witantest.Start(t).URL), strings.NewReader(document.String())
+	cmd.Env, cmd.Stdin = testEnv(binaries.Start(t).URL), strings.NewReader(document.String())
 	load, out := launch.Piped(t, cmd)
 	// The changes do not fit into the pipe, so it cannot get past printing them.
 	if _, err := out.Read(make([]byte, 1)); err != nil {

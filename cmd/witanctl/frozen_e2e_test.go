@@ -8,12 +8,12 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 )
 
 // TestE2EFrozenMember gives its script the command freeze, which stops the first endpoint's process.
 func TestE2EFrozenMember(t *testing.T) {
-	cluster := witantest.StartCluster(t, 3, "--bcrypt-cost", "4")
+	cluster := binaries.StartCluster(t, 3, "--bcrypt-cost", "4")
 	params := scriptParams(cluster.URLs()...)
 	params.Files = []string{"testdata/cluster/frozen.txtar"}
 	setup := params.Setup

@@ -9,14 +9,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/openapi/client"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // Every way of merging a document must treat its lists alike.
 func TestListsReplaceStoredOnes(t *testing.T) {
 	t.Parallel()
-	member := witantest.Start(t)
+	member := binaries.Start(t)
 	c, err := client.New(client.Config{Endpoints: []string{member.URL}})
 	if err != nil {
 		t.Fatal(err)

@@ -2,8 +2,8 @@
 // etcdctl in its v2 and v3 forms, with the same output and exit codes, and more of
 // its own. It uses only the public APIs: v2 through openapi/client, v3 through etcd's client.
 //
-// Each subject is a package with a function Commands, which root.go lists: under internal/v2 or
-// internal/v3 if it speaks only that API, and directly under internal if it serves both. Package cli
+// Each subject is a package with a function Commands, which root.go lists: under internal/commands/v2 or
+// internal/commands/v3 if it speaks only that API, and directly under internal if it serves both. Package cli
 // has what all of them share. docs/cli.md and the man pages are generated from the commands' help texts.
 package main
 
@@ -18,7 +18,7 @@ import (
 	_ "time/tzdata" // for timefmt.LoadLocal
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/internal/timefmt"
+	"github.com/witan-kv/witan/internal/util/timefmt"
 )
 
 //go:generate go run . markdown ../../docs/cli.md

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 )
 
 // TestE2EPubSub uses a topic with the roles of docs/pubsub.md, through a gateway, while a member dies.
@@ -32,6 +32,6 @@ func TestE2EPubSub(t *testing.T) {
 			t.Errorf("the receiver got %q, want %q", posted, want)
 		}
 	})
-	cluster := witantest.StartCluster(t, 3, "--bcrypt-cost", "4")
-	runClusterScript(t, "pubsub", cluster, "GATEWAY="+witantest.StartGateway(t, cluster[1]).URL, "RECEIVER="+receiver.URL)
+	cluster := binaries.StartCluster(t, 3, "--bcrypt-cost", "4")
+	runClusterScript(t, "pubsub", cluster, "GATEWAY="+binaries.StartGateway(t, cluster[1]).URL, "RECEIVER="+receiver.URL)
 }

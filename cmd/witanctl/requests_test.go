@@ -11,15 +11,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/openapi/client"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // A command that succeeds in a script makes only the requests that its work needs. Without --no-sync,
 // a command of v2 also asks for the members.
 func TestRequestsOfSuccessfulCommands(t *testing.T) {
 	t.Parallel()
-	member, err := url.Parse(witantest.Start(t).URL)
+	member, err := url.Parse(binaries.Start(t).URL)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +57,7 @@ func TestRequestsOfSuccessfulCommands(t *testing.T) {
 		{"queue push q job", 1}, {"member list", 2}, {"rm /d/k", 1}, {"del /d/k", 1},
 		{"history /d/k", 2}, // the second asks how far back it is complete
 	} {
-		cmd := exec.CommandContext(t.Context(), witantest.Binary(t, "witanctl"), strings.Fields(tt.line)...)
+		cmd := exec.CommandContext(t.Context(), binaries.Binary(t, "witanctl"), strings.Fields(tt.line)...)
 		cmd.Dir, cmd.Env = dir, append(testEnv(counter.URL), "WITANCTL_NO_SYNC=true", "PATH="+os.Getenv("PATH"))
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("%s: %v\n%s", tt.line, err, out)

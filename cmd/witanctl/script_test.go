@@ -15,8 +15,8 @@ import (
 	"filippo.io/age"
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 var rewrite = flag.Bool("rewrite", false, "rewrite the expected output in the scripts")
@@ -67,18 +67,18 @@ func TestV3Users(t *testing.T) { runScripts(t, "v3users", "--bcrypt-cost", "4") 
 // nothing listens, and $WITAN and $WITANCTL are the real binaries.
 func runScripts(t *testing.T, pattern string, flags ...string) {
 	t.Parallel()
-	witan := witantest.Binary(t, "witan") // skips or fails once, not in each script
-	witanctl := witantest.Binary(t, "witanctl")
+	witan := binaries.Binary(t, "witan") // skips or fails once, not in each script
+	witanctl := binaries.Binary(t, "witanctl")
 	params := scriptParams()
 	params.Files, _ = filepath.Glob("testdata/" + pattern + ".txtar") // testscript fails without files
 	params.Setup = func(env *testscript.Env) error {
 		script := env.T().(testing.TB)
-		m := witantest.Start(script, append([]string{"--audit-log", filepath.Join(env.WorkDir, "audit")}, flags...)...)
+		m := binaries.Start(script, append([]string{"--audit-log", filepath.Join(env.WorkDir, "audit")}, flags...)...)
 		env.Vars = append(env.Vars, testEnv(m.URL)...)
 		env.Setenv("WITANCTL", witanctl)
 		env.Setenv("WITAN", witan)
-		env.Setenv("DEAD", witantest.FreeAddr(script))
-		env.Setenv("DEAD_PEER", witantest.FreeAddr(script))
+		env.Setenv("DEAD", binaries.FreeAddr(script))
+		env.Setenv("DEAD_PEER", binaries.FreeAddr(script))
 		return nil
 	}
 	testscript.Run(t, params)

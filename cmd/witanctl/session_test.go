@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 )
 
 // TestSession runs the session of docs/cli.md against a new member.
@@ -19,7 +19,7 @@ func TestSession(t *testing.T) {
 		t.Fatalf("no session in %s: %v", cliPage, err)
 	}
 	session, _, _ = strings.Cut(session, "\n```")
-	env := append(testEnv(witantest.Start(t).URL), "PATH="+os.Getenv("PATH"), "TZ=UTC")
+	env := append(testEnv(binaries.Start(t).URL), "PATH="+os.Getenv("PATH"), "TZ=UTC")
 	dir, timestamp := t.TempDir(), regexp.MustCompile(`[\d-]{10}T[\d:.]+Z +|TIME +`)
 	for step := range strings.SplitSeq(session, "\n$ ") {
 		line, want, _ := strings.Cut(step+"\n", "\n")

@@ -5,15 +5,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/testutil/launch"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // TestSmoke is the short run of the real binaries: what witanctl writes through either API outlasts a kill of witan.
 func TestSmoke(t *testing.T) {
 	launch.KeepInShort(t)
 	t.Parallel()
-	witanctl, m := witantest.Binary(t, "witanctl"), witantest.Start(t)
+	witanctl, m := binaries.Binary(t, "witanctl"), binaries.Start(t)
 	expect := func(line, want string) {
 		t.Helper()
 		cmd := exec.CommandContext(t.Context(), witanctl, strings.Fields(line)...)

@@ -14,9 +14,9 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 	"go.yaml.in/yaml/v4"
 
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/testutil/launch"
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
 
 // TestE2EEtcdTarball takes a cluster through its life with nothing on PATH but the programs of the tarball witan-etcd.
@@ -30,7 +30,7 @@ func TestE2EEtcdTarball(t *testing.T) {
 	cert := ca.Issue("member")
 	vars := []string{"PATH=" + dir, "CA=" + ca.File, "CERT=" + cert.File, "KEY=" + cert.KeyFile}
 	for n := 1; n <= 3; n++ {
-		vars = append(vars, fmt.Sprintf("URL%d=https://%s", n, witantest.FreeAddr(t)), fmt.Sprintf("PEER%d=https://%s", n, witantest.FreeAddr(t)))
+		vars = append(vars, fmt.Sprintf("URL%d=https://%s", n, binaries.FreeAddr(t)), fmt.Sprintf("PEER%d=https://%s", n, binaries.FreeAddr(t)))
 	}
 	params := scriptParams()
 	params.Files = []string{"testdata/cluster/tarball.txtar"}

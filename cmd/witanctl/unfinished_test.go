@@ -15,7 +15,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 )
 
 // meddler is a proxy that acts between the batches of a command.
@@ -61,7 +61,7 @@ func TestLoadMeetsOtherDeployments(t *testing.T) {
 //	holdread    leaves the next request for keys without a response
 func runWithMeddler(t *testing.T, script string, variables ...string) {
 	t.Parallel()
-	member, err := url.Parse(witantest.Start(t, "--event-history", "1000", "--keep-versions", "0").URL)
+	member, err := url.Parse(binaries.Start(t, "--event-history", "1000", "--keep-versions", "0").URL)
 	if err != nil {
 		t.Fatal(err)
 	}

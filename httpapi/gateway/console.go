@@ -4,7 +4,7 @@ import (
 	"net/http"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
-	"github.com/witan-kv/witan/httpapi/internal/console"
+	"github.com/witan-kv/witan/httpapi/internal/api/console"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 

@@ -16,11 +16,11 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/httpserver"
-	"github.com/witan-kv/witan/httpapi/internal/clientconn"
-	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
+	"github.com/witan-kv/witan/httpapi/internal/transport/clientconn"
+	"github.com/witan-kv/witan/httpapi/internal/transport/grpcserver"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
-	"github.com/witan-kv/witan/internal/unixsocket"
+	"github.com/witan-kv/witan/internal/util/unixsocket"
 )
 
 // Config configures a Gateway.

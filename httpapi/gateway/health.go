@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/witan-kv/witan/internal/unixsocket"
+	"github.com/witan-kv/witan/internal/util/unixsocket"
 )
 
 const (

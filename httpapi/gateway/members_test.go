@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // startPeer starts a fake peer port that serves the content of list at /members.

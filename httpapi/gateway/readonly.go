@@ -9,8 +9,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
-	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
 	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/httpapi/internal/transport/grpcserver"
 	"github.com/witan-kv/witan/internal/apierror"
 )
 

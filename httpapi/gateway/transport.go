@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/tlsconn"
-	"github.com/witan-kv/witan/internal/tlserror"
-	"github.com/witan-kv/witan/internal/unixsocket"
+	"github.com/witan-kv/witan/internal/util/tlserror"
+	"github.com/witan-kv/witan/internal/util/unixsocket"
 )
 
 const (

@@ -12,9 +12,9 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/httpapi/tlsconn"
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/internal/testutil/tlsserver"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
 
 // dialLoopback is a Config.Dial for which every host is 127.0.0.1.

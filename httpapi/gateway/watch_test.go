@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
-	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // TestWatch reads a watch through the gateway while its member sends.

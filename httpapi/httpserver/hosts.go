@@ -7,7 +7,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/internal/apierror"
-	"github.com/witan-kv/witan/internal/hostcheck"
+	"github.com/witan-kv/witan/internal/util/hostcheck"
 )
 
 // Hosts says which hosts a request without TLS may name. The zero value accepts all.

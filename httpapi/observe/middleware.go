@@ -10,8 +10,8 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
-	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/httpapi/internal/transport/clientconn"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"go.opentelemetry.io/otel/sdk/resource"
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 
-	"github.com/witan-kv/witan/internal/settinglog"
+	"github.com/witan-kv/witan/internal/util/settinglog"
 )
 
 // maxSetting bounds OTEL_BSP_*. The SDK allocates the queue and the batch at once.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/clusterkey"
-	"github.com/witan-kv/witan/internal/pemfile"
+	"github.com/witan-kv/witan/internal/util/pemfile"
 )
 
 // trustsClusterKey reports whether the CAs of a cluster key verify the other side.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 	"github.com/witan-kv/witan/internal/clusterkey"
-	"github.com/witan-kv/witan/internal/pemfile"
+	"github.com/witan-kv/witan/internal/util/pemfile"
 )
 
 // generations returns a new key, and that key after each step of a rotation.

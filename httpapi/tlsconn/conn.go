@@ -6,7 +6,7 @@ import (
 	"net"
 	"sync"
 
-	"github.com/witan-kv/witan/internal/tlserror"
+	"github.com/witan-kv/witan/internal/util/tlserror"
 )
 
 // recordBytes is the most plaintext in one TLS record.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/httpapi/tlsconn"
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
 
 func TestTryWriteLosesAndRepeatsNothing(t *testing.T) {

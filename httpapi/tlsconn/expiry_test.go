@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/tlsconn"
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
 
 const day = 24 * time.Hour

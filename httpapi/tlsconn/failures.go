@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/witan-kv/witan/internal/tlserror"
+	"github.com/witan-kv/witan/internal/util/tlserror"
 )
 
 // Failed handshakes are logged within these limits in each period.

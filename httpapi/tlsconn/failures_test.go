@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/httpapi/tlsconn"
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
 
 // listen serves the side. Its log is complete when the listener is closed.

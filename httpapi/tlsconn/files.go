@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/witan-kv/witan/internal/pemfile"
-	"github.com/witan-kv/witan/internal/tlserror"
+	"github.com/witan-kv/witan/internal/util/pemfile"
+	"github.com/witan-kv/witan/internal/util/tlserror"
 )
 
 // source is a set of files that are read together.

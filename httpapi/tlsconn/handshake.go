@@ -10,7 +10,7 @@ import (
 	"net"
 	"syscall"
 
-	"github.com/witan-kv/witan/internal/tlserror"
+	"github.com/witan-kv/witan/internal/util/tlserror"
 )
 
 // Client runs the handshake on an outgoing TCP connection to host, a name or an

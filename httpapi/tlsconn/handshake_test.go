@@ -14,7 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/witan-kv/witan/httpapi/tlsconn"
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
 
 const patience = time.Minute

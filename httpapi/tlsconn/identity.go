@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/witan-kv/witan/internal/tlserror"
+	"github.com/witan-kv/witan/internal/util/tlserror"
 )
 
 func (c *Config) restrictsNames() bool { return len(c.AllowedCNs)+len(c.AllowedHosts) > 0 }

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/witan-kv/witan/internal/lastaddr"
+	"github.com/witan-kv/witan/internal/util/lastaddr"
 )
 
 // recheckTimeout is how long DNS has to revoke a match. A peer waits two seconds for its whole handshake.

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/witan-kv/witan/internal/pemfile"
-	"github.com/witan-kv/witan/internal/tlserror"
+	"github.com/witan-kv/witan/internal/util/pemfile"
+	"github.com/witan-kv/witan/internal/util/tlserror"
 )
 
 // The settings of the other side are not known, so own certificates are checked against the own

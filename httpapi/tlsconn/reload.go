@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/witan-kv/witan/internal/tlserror"
+	"github.com/witan-kv/witan/internal/util/tlserror"
 )
 
 // update is a source that has been read and is not in use yet.

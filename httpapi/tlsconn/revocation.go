@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/witan-kv/witan/internal/pemfile"
+	"github.com/witan-kv/witan/internal/util/pemfile"
 )
 
 // revocations is the set of revoked certificates.

@@ -15,7 +15,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/util/durable"
 )
 
 // The files in Config.AutoDir, named as etcd names them.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/clusterkey"
-	"github.com/witan-kv/witan/internal/pemfile"
+	"github.com/witan-kv/witan/internal/util/pemfile"
 )
 
 // Options say whom a client trusts, and which certificate it presents. Any field may be empty.

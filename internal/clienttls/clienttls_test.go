@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/internal/clusterkey"
-	"github.com/witan-kv/witan/internal/pemfile"
+	"github.com/witan-kv/witan/internal/util/pemfile"
 )
 
 func TestCAFileBesideAClusterKey(t *testing.T) {

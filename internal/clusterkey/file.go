@@ -15,8 +15,8 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/pemfile"
-	"github.com/witan-kv/witan/internal/strictjson"
+	"github.com/witan-kv/witan/internal/util/pemfile"
+	"github.com/witan-kv/witan/internal/util/strictjson"
 )
 
 // A key file is one PEM block, so that no tool takes a part of it for a certificate to hand out. The

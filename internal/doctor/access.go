@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/internal/loneauth"
-	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/util/shell"
 )
 
 // caller is the response of /v2/auth/whoami.

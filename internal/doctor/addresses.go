@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/util/shell"
 )
 
 // unstoredURLs returns the peer URLs that the member advertises, if the cluster has stored others.

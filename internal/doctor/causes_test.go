@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/tlserror"
+	"github.com/witan-kv/witan/internal/util/tlserror"
 )
 
 func TestAdviceNamesTheCause(t *testing.T) {

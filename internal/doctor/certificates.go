@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/util/shell"
 )
 
 // certificatesOf returns the certificates in the metrics of a member or a gateway.

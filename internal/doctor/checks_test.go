@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/tlserror"
+	"github.com/witan-kv/witan/internal/util/tlserror"
 )
 
 func TestDiagnose(t *testing.T) {

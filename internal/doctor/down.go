@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/service"
-	"github.com/witan-kv/witan/internal/shell"
-	"github.com/witan-kv/witan/internal/timefmt"
+	"github.com/witan-kv/witan/internal/util/shell"
+	"github.com/witan-kv/witan/internal/util/timefmt"
 )
 
 // addDown adds the services that have only instances that are down.

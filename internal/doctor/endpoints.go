@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"github.com/witan-kv/witan/internal/origin"
-	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/util/shell"
 )
 
 // Comparison says which clusters serve some endpoints. An endpoint that responds without naming its cluster, such as

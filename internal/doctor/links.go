@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/util/shell"
 )
 
 // checkLinks finds the members that run, and that m cannot connect to. checkState reports those that do not run.

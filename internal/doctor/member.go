@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/util/shell"
 )
 
 // The states of a member.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/internal/service"
-	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/util/shell"
 )
 
 // maxNamed is how many entries or services get a finding of their own. One more counts the rest.

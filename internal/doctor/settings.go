@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/util/shell"
 )
 
 // checkAccessSettings compares the flags that decide who gets in. Earlier releases do not report them.

@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/witan-kv/witan/internal/shell"
-	"github.com/witan-kv/witan/internal/tlserror"
+	"github.com/witan-kv/witan/internal/util/shell"
+	"github.com/witan-kv/witan/internal/util/tlserror"
 )
 
 // responseError is a response that was not the expected one. It shows that some server runs.

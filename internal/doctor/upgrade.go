@@ -8,7 +8,7 @@ import (
 
 	"github.com/witan-kv/witan/internal/buildinfo"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/util/shell"
 )
 
 // Upgrade is a member's view of the cluster's version, from /v2/stats/groups.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/witan-kv/witan/internal/datafiles"
-	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/util/shell"
 )
 
 // checkVolume finds a member whose data disappears with its container, although the operator has mounted a volume.

@@ -25,7 +25,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/changelist"
-	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/util/shell"
 )
 
 // Request says what to revert.

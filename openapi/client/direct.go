@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/witan-kv/witan/internal/unixsocket"
+	"github.com/witan-kv/witan/internal/util/unixsocket"
 )
 
 // isDirect reports whether an endpoint is known to be the client URL of exactly one member, so that probes reach the

@@ -11,19 +11,19 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/openapi/client"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 func TestE2EEtcd(t *testing.T) {
 	t.Parallel()
-	testV2(t, witantest.StartEtcd(t))
+	testV2(t, binaries.StartEtcd(t))
 }
 
 // Each write creates an in-order key with a unique value, so one that was sent twice shows twice.
 func TestE2ENoWriteTwiceUnderKills(t *testing.T) {
 	t.Parallel()
-	cluster := witantest.StartCluster(t, 3)
+	cluster := binaries.StartCluster(t, 3)
 	c, ctx := connect(t, cluster.URLs()...), testContext(t)
 	since := must(c.Set(ctx, "log", "", &client.SetOptions{Dir: true})).Index + 1
 
@@ -61,14 +61,14 @@ func TestE2ENoWriteTwiceUnderKills(t *testing.T) {
 	kills := 0
 	for ; kills < 3 || unknown.Load() == 0; kills++ {
 		goal := acknowledged.Load() + 100
-		witantest.Eventually(t, "writes go on", func() bool { return acknowledged.Load() > goal })
+		binaries.Eventually(t, "writes go on", func() bool { return acknowledged.Load() > goal })
 		inUse := cluster[slices.Index(cluster.URLs(), c.Endpoints()[0])]
 		inUse.Restart()
 		inUse.AwaitHealthy()
 	}
 	stop()
 	running.Wait()
-	witantest.Eventually(t, "the end is written", func() bool { return errorOf(c.Set(ctx, "log/end", "", nil)) == nil })
+	binaries.Eventually(t, "the end is written", func() bool { return errorOf(c.Set(ctx, "log/end", "", nil)) == nil })
 
 	var keys []string
 	stored := make(map[string]int)

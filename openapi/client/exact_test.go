@@ -4,14 +4,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/recipe"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 func TestWritesRejectDots(t *testing.T) {
 	t.Parallel()
-	c, ctx := connect(t, witantest.Start(t).URL), testContext(t)
+	c, ctx := connect(t, binaries.Start(t).URL), testContext(t)
 	index := must(c.Set(ctx, "/users/bob", "kept", nil)).Node.ModifiedIndex
 	for _, key := range []string{"/users/eve/..", "users/./", "../users"} {
 		queue := recipe.Queue{Client: c, Dir: key}
@@ -39,7 +39,7 @@ func TestWritesRejectDots(t *testing.T) {
 
 func TestValuesAreExact(t *testing.T) {
 	t.Parallel()
-	c, ctx := connect(t, witantest.Start(t).URL), testContext(t)
+	c, ctx := connect(t, binaries.Start(t).URL), testContext(t)
 	for _, value := range []string{"", "\xff\x00\xfe", strings.Repeat("\x80", 100_000)} {
 		index := must(c.Set(ctx, "/d/k", value, nil)).Node.ModifiedIndex
 		for r, err := range c.Watch(ctx, "/d/k", &client.WatchOptions{Since: index}) {

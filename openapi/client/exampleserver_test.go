@@ -8,8 +8,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/testutil/launch"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 var examples exampleTB
@@ -17,7 +17,7 @@ var examples exampleTB
 // serverURL returns the URL of the server that the examples share. The first call starts it.
 var serverURL = sync.OnceValue(func() string {
 	launch.KeepInShort(&examples)
-	return witantest.Start(&examples).URL
+	return binaries.Start(&examples).URL
 })
 
 func TestMain(m *testing.M) {

@@ -9,16 +9,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/api"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // TestExtensions tests what witan adds to v2, through a gateway and with four groups.
 func TestExtensions(t *testing.T) {
 	t.Parallel()
 	const binary = "\xff\x00needle"
-	c, ctx := connect(t, witantest.StartGateway(t, witantest.Start(t, "--groups", "4")).URL), testContext(t)
+	c, ctx := connect(t, binaries.StartGateway(t, binaries.Start(t, "--groups", "4")).URL), testContext(t)
 	set := func(key, value string) client.Op { return client.Op{Op: client.OpSet, Key: key, Value: value} }
 	filled := must(c.Batch(ctx, set("t/a/1 %+é", "needle"), set("t/a/b/2", binary), set("t/ab", "NEEDLE"), set("t/_h", "needle")))
 

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/openapi/client"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // serve starts an endpoint that fails in a way of the test's choice.
@@ -22,7 +22,7 @@ func serve(t *testing.T, handler http.HandlerFunc) string {
 
 func TestFailOver(t *testing.T) {
 	t.Parallel()
-	member, ctx := witantest.Start(t), testContext(t)
+	member, ctx := binaries.Start(t), testContext(t)
 	answering := func(status int, header, value string) string {
 		return serve(t, func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set(header, value)
@@ -33,7 +33,7 @@ func TestFailOver(t *testing.T) {
 		name, endpoint string
 		resent         bool
 	}{
-		{"refused", witantest.FreeAddr(t), true},
+		{"refused", binaries.FreeAddr(t), true},
 		{"declined", answering(503, "Retry-After", "1"), true},
 		{"rate limit", answering(429, "Retry-After", "1"), true},
 		{"503 of a proxy", answering(503, "Server", "proxy"), false},

@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/openapi/client"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // droppingTransport notes whether its idle connections were closed.
@@ -32,7 +32,7 @@ func TestFailuresThatCloseIdleConnections(t *testing.T) {
 		name, endpoint string
 		drops          bool
 	}{
-		{"refused", witantest.FreeAddr(t), false},
+		{"refused", binaries.FreeAddr(t), false},
 		{"not found", responding(http.StatusNotFound), false},
 		{"rate limit", responding(http.StatusTooManyRequests), false},
 		{"no quorum", responding(http.StatusServiceUnavailable), true},

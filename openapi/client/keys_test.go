@@ -12,9 +12,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/api"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 func connect(t *testing.T, endpoints ...string) *client.Client {
@@ -68,14 +68,14 @@ var oddKeys = map[string]string{
 
 func TestV2(t *testing.T) {
 	t.Parallel()
-	member := witantest.Start(t, "--groups", "4")
+	member := binaries.Start(t, "--groups", "4")
 	testV2(t, member)
 	t.Run("stock generated client", func(t *testing.T) {
 		// Not http.DefaultTransport: each httptest.Server of a parallel test closes its connections.
 		own := api.WithHTTPClient(&http.Client{Transport: new(http.Transport)})
 		testGenerated(t, must(api.NewClientWithResponses(member.URL, own)))
 	})
-	t.Run("generated calls with fail-over", func(t *testing.T) { testGenerated(t, connect(t, witantest.FreeAddr(t), member.URL).API()) })
+	t.Run("generated calls with fail-over", func(t *testing.T) { testGenerated(t, connect(t, binaries.FreeAddr(t), member.URL).API()) })
 }
 
 func testGenerated(t *testing.T, calls *api.ClientWithResponses) {
@@ -90,7 +90,7 @@ func testGenerated(t *testing.T, calls *api.ClientWithResponses) {
 }
 
 // testV2 tests what every server of the v2 API can do.
-func testV2(t *testing.T, member *witantest.Member) {
+func testV2(t *testing.T, member *binaries.Member) {
 	c, ctx := connect(t, member.URL), testContext(t)
 	t.Run("odd keys", func(t *testing.T) {
 		for key, shown := range oddKeys {
@@ -126,7 +126,7 @@ func testV2(t *testing.T, member *witantest.Member) {
 		wantEqual(t, must(c.Delete(ctx, "d", &client.DeleteOptions{Recursive: true})).IsRemoval(), true)
 	})
 	t.Run("members", func(t *testing.T) {
-		c := connect(t, witantest.FreeAddr(t), member.URL)
+		c := connect(t, binaries.FreeAddr(t), member.URL)
 		wantError(t, c.Sync(ctx), nil)
 		wantEqual(t, c.Endpoints(), []string{member.URL})
 		leader := must(c.Leader(ctx))

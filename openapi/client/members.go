@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/witan-kv/witan/internal/unixsocket"
+	"github.com/witan-kv/witan/internal/util/unixsocket"
 	"github.com/witan-kv/witan/openapi/client/api"
 )
 

@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
 	"github.com/witan-kv/witan/internal/testutil/tlsserver"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 	"github.com/witan-kv/witan/openapi/client"
 )
 

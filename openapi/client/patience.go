@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/witan-kv/witan/internal/ctxtime"
-	"github.com/witan-kv/witan/internal/timefmt"
+	"github.com/witan-kv/witan/internal/util/ctxtime"
+	"github.com/witan-kv/witan/internal/util/timefmt"
 )
 
 // How long a member with default flags may work on a request before it responds,

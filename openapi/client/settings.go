@@ -11,7 +11,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/witan-kv/witan/internal/ctxtime"
+	"github.com/witan-kv/witan/internal/util/ctxtime"
 )
 
 // settingsWait is the length of one long poll. With Timeout, it bounds the wait for a frozen member.

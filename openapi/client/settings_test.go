@@ -6,14 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/openapi/client"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 func TestFollowSettings(t *testing.T) {
 	t.Parallel()
 	const dir = "/a b?%"
-	member, ctx := witantest.Start(t), testContext(t)
+	member, ctx := binaries.Start(t), testContext(t)
 	etcd := httptest.NewServer(http.NotFoundHandler())
 	defer etcd.Close()
 	wantError(t, errorOf(connect(t, etcd.URL).Settings(ctx, dir, nil)), client.ErrNoSettings)

@@ -6,13 +6,13 @@ import (
 	"net/http"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/openapi/client"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 func TestReadLeavesCutOffMember(t *testing.T) {
 	t.Parallel()
-	healthy, ctx := witantest.Start(t).URL, testContext(t)
+	healthy, ctx := binaries.Start(t).URL, testContext(t)
 	must(connect(t, healthy).Set(ctx, "/k", "new", nil))
 	cutOff := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		body := `{"action":"get","node":{"key":"/k","value":"old"}}`
@@ -24,7 +24,7 @@ func TestReadLeavesCutOffMember(t *testing.T) {
 	})
 	wantEqual(t, must(connect(t, cutOff, healthy).Get(ctx, "/k", nil)).Node.Value, "new")
 
-	_, err := connect(t, cutOff, witantest.FreeAddr(t)).Get(ctx, "/k", nil)
+	_, err := connect(t, cutOff, binaries.FreeAddr(t)).Get(ctx, "/k", nil)
 	if _, stale := errors.AsType[*client.StaleError](err); !stale || !client.IsTemporary(err) {
 		t.Errorf("got error %v, want a temporary StaleError", err)
 	}

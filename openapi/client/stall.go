@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/witan-kv/witan/internal/ctxtime"
-	"github.com/witan-kv/witan/internal/unixsocket"
+	"github.com/witan-kv/witan/internal/util/ctxtime"
+	"github.com/witan-kv/witan/internal/util/unixsocket"
 )
 
 // A member that is frozen, or cut off by the network, keeps its connections

@@ -12,14 +12,14 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/openapi/client"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // With a Timeout of an hour, only the detection of the stall can end these calls.
 func TestStalledMemberIsLeft(t *testing.T) {
 	t.Parallel()
-	member, ctx := witantest.Start(t), testContext(t)
+	member, ctx := binaries.Start(t), testContext(t)
 	index := must(connect(t, member.URL).Set(ctx, "k", "v", nil)).Node.ModifiedIndex
 	silent := serve(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 	afterHeaders := serve(t, func(w http.ResponseWriter, r *http.Request) {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/witan-kv/witan/internal/timefmt"
+	"github.com/witan-kv/witan/internal/util/timefmt"
 )
 
 // ErrTimeIgnored means that a server has responded to a read at a time with the present.

@@ -3,14 +3,14 @@ package client_test
 import (
 	"testing"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/openapi/client"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 func TestUndo(t *testing.T) {
 	t.Parallel()
 	const dir, binary = "/a b?", "\xff\x00"
-	c := connect(t, witantest.Start(t).URL)
+	c := connect(t, binaries.Start(t).URL)
 	ctx := testContext(t)
 	must(c.Set(ctx, dir+"/k", binary, nil))
 	first := must(c.Set(ctx, dir+"/k", "bad", nil)).Index
@@ -26,7 +26,7 @@ func TestUndo(t *testing.T) {
 func TestPutSettingsAndUndo(t *testing.T) {
 	t.Parallel()
 	const dir = "/a b?"
-	c := connect(t, witantest.Start(t).URL)
+	c := connect(t, binaries.Start(t).URL)
 	ctx := testContext(t)
 	first := must(c.PutSettings(ctx, dir, map[string]any{"db": map[string]int{"pool": 9}}, nil))
 	next := map[string]string{"k": "v"}

@@ -12,7 +12,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/witan-kv/witan/internal/ctxtime"
+	"github.com/witan-kv/witan/internal/util/ctxtime"
 )
 
 const (

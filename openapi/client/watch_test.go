@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/openapi/client"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // watch returns a function that waits for the next response of a watch.
@@ -33,7 +33,7 @@ func lastError[T any](all iter.Seq2[T, error]) (last error) {
 
 func TestWatch(t *testing.T) {
 	t.Parallel()
-	member := witantest.Start(t, "--event-history", "10")
+	member := binaries.Start(t, "--event-history", "10")
 	c, ctx := connect(t, member.URL), testContext(t)
 
 	t.Run("cleared history", func(t *testing.T) {
@@ -41,7 +41,7 @@ func TestWatch(t *testing.T) {
 		next := watch(t, c, "k", &client.WatchOptions{Snapshot: true})
 		old := next()
 		must(c.Set(ctx, "k", "missed", nil))
-		witantest.Eventually(t, "the history is cleared", func() bool {
+		binaries.Eventually(t, "the history is cleared", func() bool {
 			must(c.Set(ctx, "other", "", nil))
 			return c.Call(ctx, http.MethodGet, fmt.Sprint("/v2/keys/k?wait=true&waitIndex=", old.Index+1), nil, nil) != nil
 		})
@@ -70,7 +70,7 @@ func TestWatch(t *testing.T) {
 		short, cancel := context.WithTimeout(ctx, 10*time.Millisecond)
 		defer cancel()
 		wantError(t, lastError(c.Watch(short, "quiet", nil)), context.DeadlineExceeded)
-		err := lastError(connect(t, witantest.FreeAddr(t)).Watch(ctx, "k", &client.WatchOptions{Retry: func(error) bool { return false }}))
+		err := lastError(connect(t, binaries.FreeAddr(t)).Watch(ctx, "k", &client.WatchOptions{Retry: func(error) bool { return false }}))
 		wantEqual(t, client.IsTemporary(err), true)
 	})
 	t.Run("a stream resumes after a restart", func(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/witan-kv/witan/internal/ctxtime"
-	"github.com/witan-kv/witan/internal/hedge"
+	"github.com/witan-kv/witan/internal/util/ctxtime"
+	"github.com/witan-kv/witan/internal/util/hedge"
 	"github.com/witan-kv/witan/openapi/client/api"
 )
 

@@ -3,7 +3,7 @@
 GSON ?= /usr/share/java/gson.jar
 JAVAC := javac --release 17 -encoding UTF-8
 JAVA_SOURCES := $(wildcard openapi/java/src/main/java/io/github/witan_kv/witan/*.java)
-JAVA_DRIVER := $(wildcard scripts/clienttest/drivers/*.java)
+JAVA_DRIVER := $(wildcard scripts/tests/clienttest/drivers/*.java)
 JAVA_VERSION = $(shell sed -n 's|^  <version>\(.*\)</version>|\1|p' openapi/java/pom.xml)
 JAVA_METADATA := bin/java/jar/META-INF/maven/io.github.witan-kv/witan-kv
 

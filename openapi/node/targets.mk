@@ -4,7 +4,7 @@
 .PHONY: lint-node
 lint-node:
 	tsc -p openapi/node
-	NODE_PATH=/usr/share/nodejs eslint --no-eslintrc -c openapi/node/eslintrc.json -f unix --ext .js,.mjs openapi/node scripts/clienttest/drivers
+	NODE_PATH=/usr/share/nodejs eslint --no-eslintrc -c openapi/node/eslintrc.json -f unix --ext .js,.mjs openapi/node scripts/tests/clienttest/drivers
 
 # The CommonJS modules and the type declarations are generated from src, so they cannot differ from it. pack.mjs explains
 # the entry points. tar writes the layout of npm pack, with fixed times and owners.

@@ -2,7 +2,7 @@
 
 .PHONY: lint-python
 lint-python:
-	flake8 --max-line-length 160 openapi/python scripts/clienttest/drivers
+	flake8 --max-line-length 160 openapi/python scripts/tests/clienttest/drivers
 	mypy --strict --python-version 3.9 --cache-dir bin/mypy openapi/python/witan_kv
 	@# The examples' frameworks are not installed.
 	MYPYPATH=openapi/python mypy --strict --ignore-missing-imports --allow-untyped-decorators --python-version 3.9 \

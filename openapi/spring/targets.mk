@@ -43,7 +43,7 @@ $(SPRING_VERSIONS:%=bin/spring/boot-%): bin/spring/boot-%: install-spring
 	rm -rf $@
 	mkdir -p $@
 	tar -c -C openapi/spring/example --exclude target . | tar -x -C $@
-	cp -R $(addprefix scripts/springtest/testdata/,probe plain gateway) $@
+	cp -R $(addprefix scripts/tests/springtest/testdata/,probe plain gateway) $@
 	cp -R $@/shop/src $@/probe
 	sed -i -e '/spring-boot-starter-parent/{n;s/>.*</>$(firstword $(subst _, ,$*))</}' \
 	  -e '/spring-cloud-dependencies/{n;s/>.*</>$(lastword $(subst _, ,$*))</}' \
@@ -55,4 +55,4 @@ $(SPRING_VERSIONS:%=bin/spring/boot-%): bin/spring/boot-%: install-spring
 spring: spring-example $(SPRING_VERSIONS:%=bin/spring/boot-%) ## test the Spring Boot starter and its example; it needs root and Maven
 	$(QUICK_BUILD) go build -o bin/spring/witan/ ./cmd/witan ./cmd/witanctl
 	SPRING_VERSIONS="$(SPRING_VERSIONS)" WITANTEST_BIN="$(CURDIR)/bin/spring/witan" $(QUICK_BUILD) \
-	  go test $(WITHOUT_NETWORK) -count=1 -timeout 40m -tags e2e -vet=off -v -parallel 2 ./scripts/springtest $(ARGS)
+	  go test $(WITHOUT_NETWORK) -count=1 -timeout 40m -tags e2e -vet=off -v -parallel 2 ./scripts/tests/springtest $(ARGS)

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 )
 
 // TestE2EArchiveAndUsageRun runs a few rows. Each row fails if its work is not done.
@@ -18,7 +18,7 @@ func TestE2EArchiveAndUsageRun(t *testing.T) {
 	} {
 		t.Run(args, func(t *testing.T) {
 			t.Parallel()
-			if out := runHere(t, args+" --keys 20 --rounds 1 --binary "+witantest.Binary(t, "witan")); !strings.Contains(out, want) {
+			if out := runHere(t, args+" --keys 20 --rounds 1 --binary "+binaries.Binary(t, "witan")); !strings.Contains(out, want) {
 				t.Errorf("%q is not in:\n%s", want, out)
 			}
 		})

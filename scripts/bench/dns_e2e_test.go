@@ -6,11 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 )
 
 func TestE2EDNSWorkloadsRun(t *testing.T) {
-	out := runHere(t, "--dns --binary "+witantest.Binary(t, "witan")+" --keys 20 --connections 2 --rounds 1 --duration 20ms --warm-up 0s")
+	out := runHere(t, "--dns --binary "+binaries.Binary(t, "witan")+" --keys 20 --connections 2 --rounds 1 --duration 20ms --warm-up 0s")
 	for _, w := range dnsWorkloads() {
 		if !strings.Contains(out, "\n"+w.label) {
 			t.Errorf("%s has no row:\n%s", w.name, out)

@@ -8,14 +8,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 )
 
 func TestE2EEverydayCountsAndDelaysSyncs(t *testing.T) {
 	if err := interceptSyncs(); err != nil {
 		t.Skip("SKIPPED: ", err)
 	}
-	out := runHere(t, "--everyday --servers witan --binary "+witantest.Binary(t, "witan")+" --keys 20 --rounds 1 --duration 20ms --warm-up 0s --json")
+	out := runHere(t, "--everyday --servers witan --binary "+binaries.Binary(t, "witan")+" --keys 20 --rounds 1 --duration 20ms --warm-up 0s --json")
 	r := report{options: options{everyday: true, servers: []string{witanName}, workloads: namesOf(everydayWorkloads())}}
 	for line := range strings.Lines(out) {
 		var found struct{ Sample *sample }
@@ -38,7 +38,7 @@ func TestE2ETypicalCluster(t *testing.T) {
 	if err := interceptSyncs(); err != nil {
 		t.Skip("SKIPPED: ", err)
 	}
-	out := runHere(t, "--typical --servers witan --binary "+witantest.Binary(t, "witan")+" --members 1 --connections 3 --watchers 5 --rounds 1 --duration 20ms")
+	out := runHere(t, "--typical --servers witan --binary "+binaries.Binary(t, "witan")+" --members 1 --connections 3 --watchers 5 --rounds 1 --duration 20ms")
 	if !regexp.MustCompile(`(?s)syncs a second, per member +[1-9].*anonymous memory per member +[1-9]`).MatchString(out) {
 		t.Errorf("the table lacks figures:\n%s", out)
 	}
@@ -48,7 +48,7 @@ func TestE2ETypicalV2Cluster(t *testing.T) {
 	if err := interceptSyncs(); err != nil {
 		t.Skip("SKIPPED: ", err)
 	}
-	out := runHere(t, "--typical-v2 --servers witan --binary "+witantest.Binary(t, "witan")+" --members 1 --connections 3 --watchers 5 --rounds 1 --duration 20ms")
+	out := runHere(t, "--typical-v2 --servers witan --binary "+binaries.Binary(t, "witan")+" --members 1 --connections 3 --watchers 5 --rounds 1 --duration 20ms")
 	if !regexp.MustCompile(`(?s)syncs a second, per member +[1-9].*watcher, p50 +[1-9][\d.,]* [µm]?s.*watcher, p99 +\d+ of the 1,000 puts needed`).MatchString(out) {
 		t.Errorf("the table lacks figures:\n%s", out)
 	}

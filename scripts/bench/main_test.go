@@ -13,8 +13,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/testutil/launch"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 
@@ -102,7 +102,7 @@ func TestSingleRoundFollowsItsPreparation(t *testing.T) {
 
 func TestEveryWorkloadRunsOnEtcd(t *testing.T) {
 	launch.SkipIfShort(t)
-	witantest.Program(t, "etcd")
+	binaries.Program(t, "etcd")
 	out := runHere(t, "--servers etcd --keys 50 --jobs 50 --watchers 20 --updates 50ms --volume 100000 --rounds 1 --duration 30ms --warm-up 0s")
 	_, table, _ := strings.Cut(out, "\nmeasurement")
 	if rows := strings.Count(table, "\n") - 1; rows != len(workloads()) {
@@ -112,7 +112,7 @@ func TestEveryWorkloadRunsOnEtcd(t *testing.T) {
 
 func TestEveryV3WorkloadRunsOnEtcd(t *testing.T) {
 	launch.SkipIfShort(t)
-	etcd := witantest.Program(t, testEtcd37)
+	etcd := binaries.Program(t, testEtcd37)
 	out := runHere(t, "--v3 --servers etcd --etcd "+etcd+" --keys 150 --jobs 50 --watchers 20 --updates 50ms --rounds 1 --duration 30ms --warm-up 0s")
 	_, table, _ := strings.Cut(out, "\nmeasurement")
 	if rows := strings.Count(table, "\n") - 1; rows != len(v3Workloads()) {
@@ -122,7 +122,7 @@ func TestEveryV3WorkloadRunsOnEtcd(t *testing.T) {
 
 func TestAuthWorkloadsRunOnEtcd(t *testing.T) {
 	launch.SkipIfShort(t)
-	etcd := witantest.Program(t, testEtcd37)
+	etcd := binaries.Program(t, testEtcd37)
 	out := runHere(t, "--auth --servers etcd --etcd "+etcd+" --keys 10 --callers 1 --rounds 1 --duration 10ms --warm-up 0s")
 	_, table, _ := strings.Cut(out, "\nmeasurement")
 	if rows, costs := strings.Count(table, "\n")-1, strings.Count(table, " µs"); rows != 3 || costs != 5 {

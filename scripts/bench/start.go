@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/witan-kv/witan/internal/ctxtime"
+	"github.com/witan-kv/witan/internal/util/ctxtime"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 

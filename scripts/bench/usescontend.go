@@ -95,7 +95,7 @@ func measureContendedV3(ctx context.Context, t *target, u turn) (sample, error) 
 	})
 }
 
-// The numbers of the fields in httpapi/internal/v3api/v3lockpb/lock.proto. Its generated code is internal
+// The numbers of the fields in httpapi/internal/api/v3api/v3lockpb/lock.proto. Its generated code is internal
 // to the server, and etcd's is in the module of etcd's server.
 const (
 	lockRequestName  = 1

@@ -8,15 +8,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/testutil/launch"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // etcd compared with itself must show no difference: the comparison allows for all its
 // nondeterminism.
 func TestSelfCheck(t *testing.T) {
 	launch.SkipIfShort(t)
-	witantest.Program(t, "etcd")
+	binaries.Program(t, "etcd")
 	dir := t.TempDir()
 	script := "PUT /v2/keys/a\n  | value=1\nwatch w /v2/keys/a?wait=true\nPUT /v2/keys//b\nPUT /v2/keys/a\n  | value=2&ttl=0\nexpire /v2/keys/a\nevents w\nfill 5 /v2/keys/n\nclose w\nwipe\nGET /v2/keys/\n"
 	if err := os.WriteFile(filepath.Join(dir, "a.txt"), []byte(script), 0o600); err != nil {

@@ -43,7 +43,7 @@ const (
 )
 
 // methods has the gRPC method of each path. Lock and Election are missing, because their messages are in etcd's server
-// module; scripts/v3test calls them over gRPC.
+// module; scripts/tests/v3test calls them over gRPC.
 var methods = map[string]string{
 	pathRange: "KV.Range", pathRangeStream: "KV.RangeStream", pathTxn: "KV.Txn", pathWatch: "Watch.Watch",
 	"/v3/kv/put": "KV.Put", "/v3/kv/deleterange": "KV.DeleteRange", "/v3/kv/compaction": "KV.Compact",

@@ -10,14 +10,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 )
 
 // TestE2EExamples runs all examples and faults.sh at the same time, whatever -parallel is: they mostly wait for TTLs.
 func TestE2EExamples(t *testing.T) {
 	bin := t.TempDir()
 	for _, name := range []string{"witan", "witanctl"} {
-		if err := os.Symlink(witantest.Binary(t, name), filepath.Join(bin, name)); err != nil {
+		if err := os.Symlink(binaries.Binary(t, name), filepath.Join(bin, name)); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -18,7 +18,7 @@ func read(t *testing.T, name string) string {
 	return string(b)
 }
 
-// names returns the examples that the Makefile offers, except spring, which scripts/springtest runs in make long.
+// names returns the examples that the Makefile offers, except spring, which scripts/tests/springtest runs in make long.
 func names(t *testing.T) []string {
 	t.Helper()
 	m := regexp.MustCompile(`(?m)^EXAMPLES := (.+)$`).FindStringSubmatch(read(t, "../../Makefile"))

@@ -8,8 +8,8 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/witan-kv/witan/internal/envelope"
 	"github.com/witan-kv/witan/internal/formats"
+	"github.com/witan-kv/witan/store/envelope"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/witan-kv/witan/internal/dirglob"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
+	"github.com/witan-kv/witan/internal/util/dirglob"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/internal/stall"
 )

@@ -12,8 +12,8 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/witan-kv/witan/internal/envelope"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/envelope"
 )
 
 var everything = &pb.RangeRequest{Key: []byte{0}, RangeEnd: []byte{0}}

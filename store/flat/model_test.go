@@ -12,7 +12,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/witan-kv/witan/internal/envelope"
+	"github.com/witan-kv/witan/store/envelope"
 )
 
 // model is the v3 key space in its simplest form: a copy of all keys for each revision.

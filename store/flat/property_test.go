@@ -16,8 +16,8 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/witan-kv/witan/internal/envelope"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/envelope"
 )
 
 var seeds = flag.Int("seeds", 3, "runs of TestAgainstModel without -short")

@@ -8,8 +8,8 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/witan-kv/witan/internal/envelope"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/store/envelope"
 )
 
 // The journal has several parts, and is replaced. A flush still writes only what has changed.

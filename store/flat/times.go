@@ -1,6 +1,6 @@
 package flat
 
-import "github.com/witan-kv/witan/internal/timeindex"
+import "github.com/witan-kv/witan/store/timeindex"
 
 // Times pins the history for a search by time. The caller releases it.
 func (s *Store) Times() (timeindex.History, error) {

@@ -6,7 +6,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/witan-kv/witan/internal/timeindex"
+	"github.com/witan-kv/witan/store/timeindex"
 )
 
 // This file has the steps of a write, or of a search by time, as one call. A member takes the

@@ -11,9 +11,9 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
-	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/flat"
+	"github.com/witan-kv/witan/store/v3kv"
 )
 
 // replica is a store and its hub, put together as a member does.

@@ -10,7 +10,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/witan-kv/witan/internal/v3kv"
+	"github.com/witan-kv/witan/store/v3kv"
 )
 
 // drainInParts is drain for a watcher that accepts large revisions. It checks their measured sizes.

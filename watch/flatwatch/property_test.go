@@ -13,8 +13,8 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"pgregory.net/rapid"
 
-	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/store/flat"
+	"github.com/witan-kv/witan/store/v3kv"
 )
 
 // TestAgainstModel applies random writes, compactions and reads to a hub on a real store. It compares

@@ -6,7 +6,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
-	"github.com/witan-kv/witan/internal/v3kv"
+	"github.com/witan-kv/witan/store/v3kv"
 	"github.com/witan-kv/witan/watch/internal/hub"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
-	"github.com/witan-kv/witan/internal/v3kv"
-	"github.com/witan-kv/witan/internal/wakeup"
+	"github.com/witan-kv/witan/internal/util/wakeup"
+	"github.com/witan-kv/witan/store/v3kv"
 	"github.com/witan-kv/witan/watch/internal/hub"
 )
 

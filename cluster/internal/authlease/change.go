@@ -11,10 +11,10 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 )
 
 // responseMargin is how long before a caller's deadline it is told who has not confirmed enabling.
@@ -33,19 +33,19 @@ type change struct {
 // Change applies cmd to v2's table and returns that table before and after. allow may be nil, and
 // otherwise must agree; neither API's table changes between that and the command. Once Change
 // has returned without an error, no member authorizes from an older table. A rejection is an *auth.Error.
-func (l *Lease) Change(ctx context.Context, cmd *auth.Command, allow func() error) (before, after *auth.Table, err error) {
+func (l *Lease) Change(ctx context.Context, cmd *v2auth.Command, allow func() error) (before, after *v2auth.Table, err error) {
 	from, to, err := l.change(ctx, change{
 		try: func(t *membership.AuthTables) (err error) {
 			t.V2, err = tryV2(t.V2, cmd, allow)
 			return err
 		},
 		propose:  func(ctx context.Context, version uint64) error { return l.manager.ChangeAuth(ctx, version, cmd) },
-		conflict: func(text string) error { return &auth.Error{Kind: auth.Conflict, Text: text} },
+		conflict: func(text string) error { return &v2auth.Error{Kind: v2auth.Conflict, Text: text} },
 	})
 	return from.V2, to.V2, err
 }
 
-func tryV2(before *auth.Table, cmd *auth.Command, allow func() error) (*auth.Table, error) {
+func tryV2(before *v2auth.Table, cmd *v2auth.Command, allow func() error) (*v2auth.Table, error) {
 	if allow != nil {
 		if err := allow(); err != nil {
 			return nil, err
@@ -55,9 +55,9 @@ func tryV2(before *auth.Table, cmd *auth.Command, allow func() error) (*auth.Tab
 	if err != nil {
 		return nil, err
 	}
-	if size := len(after.Encode()); size > auth.MaxTableBytes && size > len(before.Encode()) {
-		return nil, &auth.Error{Kind: auth.Invalid, Text: fmt.Sprintf(
-			"Users and roles would take more than %d bytes. Remove some, or use fewer patterns.", auth.MaxTableBytes)}
+	if size := len(after.Encode()); size > v2auth.MaxTableBytes && size > len(before.Encode()) {
+		return nil, &v2auth.Error{Kind: v2auth.Invalid, Text: fmt.Sprintf(
+			"Users and roles would take more than %d bytes. Remove some, or use fewer patterns.", v2auth.MaxTableBytes)}
 	}
 	return after, nil
 }

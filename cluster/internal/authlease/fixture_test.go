@@ -8,11 +8,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 )
 
 const requestTimeout = 5 * time.Second
@@ -47,7 +47,7 @@ type member struct {
 func simulate(t *testing.T, enabled bool, test func(*testing.T, *group)) {
 	synctest.Test(t, func(t *testing.T) {
 		g := &group{table: membership.AuthTables{
-			V2: &auth.Table{Enabled: enabled, Users: map[string]auth.User{auth.Root: {Hash: "h", Roles: []string{auth.Root}}}},
+			V2: &v2auth.Table{Enabled: enabled, Users: map[string]v2auth.User{v2auth.Root: {Hash: "h", Roles: []string{v2auth.Root}}}},
 			V3: &v3auth.Table{Users: map[string]v3auth.User{v3auth.Root: {Roles: []string{v3auth.Root}}}},
 		}}
 		for id := range g.seen {
@@ -128,7 +128,7 @@ func (m *member) ReadIndex(ctx context.Context) error {
 	return pause(ctx, delay)
 }
 
-func (m *member) ChangeAuth(ctx context.Context, version uint64, cmd *auth.Command) error {
+func (m *member) ChangeAuth(ctx context.Context, version uint64, cmd *v2auth.Command) error {
 	return m.commit(ctx, version, func(t *membership.AuthTables) (err error) {
 		t.V2, err = t.V2.Apply(cmd)
 		return err
@@ -195,8 +195,8 @@ func (m *member) Changed() (changed <-chan struct{}) {
 	return changed
 }
 
-func createRole(name string, patterns ...string) *auth.Command {
-	return &auth.Command{Op: auth.OpCreateRole, Name: name, Grant: auth.Permissions{Read: patterns}}
+func createRole(name string, patterns ...string) *v2auth.Command {
+	return &v2auth.Command{Op: v2auth.OpCreateRole, Name: name, Grant: v2auth.Permissions{Read: patterns}}
 }
 
 func (*member) LastDeparture() time.Time { return time.Time{} }

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/membership"
-	"github.com/witan-kv/witan/internal/beat"
-	"github.com/witan-kv/witan/internal/strictjson"
+	"github.com/witan-kv/witan/internal/util/beat"
+	"github.com/witan-kv/witan/internal/util/strictjson"
 )
 
 // A member that lags completes no ReadIndex. It then asks the leader to do one in its place, and keeps its

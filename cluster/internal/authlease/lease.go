@@ -13,12 +13,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/internal/beat"
-	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
+	"github.com/witan-kv/witan/internal/util/beat"
 )
 
 // These times are constants because all members must agree on them. While a member is down, a change
@@ -40,7 +40,7 @@ type state interface {
 
 // manager proposes to the meta group: a *membership.Manager.
 type manager interface {
-	ChangeAuth(ctx context.Context, version uint64, cmd *auth.Command) error
+	ChangeAuth(ctx context.Context, version uint64, cmd *v2auth.Command) error
 	ChangeV3Auth(ctx context.Context, version uint64, cmd *v3auth.Command) error
 	ConfirmAuth(ctx context.Context, version uint64) error
 }

@@ -12,10 +12,10 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 )
 
 // The promise of the package, while members are cut off and responses are slow at random.
@@ -87,10 +87,10 @@ func TestRequestsNeedNoReadOfTheirOwn(t *testing.T) {
 }
 
 func TestChangeWaitsOnlyForAbsentMembers(t *testing.T) {
-	enable := &auth.Command{Op: auth.OpEnable}
+	enable := &v2auth.Command{Op: v2auth.OpEnable}
 	for name, c := range map[string]struct {
 		enabled, cut bool
-		cmd          *auth.Command
+		cmd          *v2auth.Command
 		wait         time.Duration
 		rejection    string
 	}{
@@ -106,15 +106,15 @@ func TestChangeWaitsOnlyForAbsentMembers(t *testing.T) {
 			if before.Version != 0 || after.Version != 1 || time.Since(start) != c.wait {
 				t.Errorf("%s: from version %d to %d in %v, want %v", name, before.Version, after.Version, time.Since(start), c.wait)
 			}
-			if c.rejection == "" && err != nil || c.rejection != "" && !isRejection(err, auth.Conflict, c.rejection) {
+			if c.rejection == "" && err != nil || c.rejection != "" && !isRejection(err, v2auth.Conflict, c.rejection) {
 				t.Errorf("%s: %v", name, err)
 			}
 		})
 	}
 }
 
-func isRejection(err error, kind auth.Kind, start string) bool {
-	e, ok := errors.AsType[*auth.Error](err)
+func isRejection(err error, kind v2auth.Kind, start string) bool {
+	e, ok := errors.AsType[*v2auth.Error](err)
 	return ok && e.Kind == kind && strings.HasPrefix(e.Text, start)
 }
 
@@ -151,7 +151,7 @@ func TestOvertakenChangeIsTriedOnTheNewTable(t *testing.T) {
 			t.Errorf("from %+v to %+v: %v", before, after, err)
 		}
 		overtake("c")
-		if _, _, err := m.Change(t.Context(), createRole("c"), nil); !isRejection(err, auth.Conflict, "Role c already exists") {
+		if _, _, err := m.Change(t.Context(), createRole("c"), nil); !isRejection(err, v2auth.Conflict, "Role c already exists") {
 			t.Errorf("the same role twice: %v", err)
 		}
 	})
@@ -162,7 +162,7 @@ func TestFailedConfirmationIsRepeated(t *testing.T) {
 	simulate(t, false, func(t *testing.T, g *group) {
 		m := g.members[2]
 		g.update(func() {
-			g.table.V2 = &auth.Table{Version: 1}
+			g.table.V2 = &v2auth.Table{Version: 1}
 			m.table, m.seen, m.cut = g.table, [3]uint64{1, 1, 0}, true // its last news before it is cut off
 			close(m.changed)
 			m.changed = make(chan struct{})
@@ -178,14 +178,14 @@ func TestFailedConfirmationIsRepeated(t *testing.T) {
 
 func TestOversizedTableMayOnlyShrink(t *testing.T) {
 	simulate(t, true, func(t *testing.T, g *group) {
-		m, huge := g.members[0], strings.Repeat("/", auth.MaxTableBytes)
-		if _, _, err := m.Change(t.Context(), createRole("huge", huge), nil); !isRejection(err, auth.Invalid, "Users and roles would take more") {
+		m, huge := g.members[0], strings.Repeat("/", v2auth.MaxTableBytes)
+		if _, _, err := m.Change(t.Context(), createRole("huge", huge), nil); !isRejection(err, v2auth.Invalid, "Users and roles would take more") {
 			t.Errorf("a huge role: %v", err)
 		}
 		g.update(func() {
-			g.table.V2 = &auth.Table{Version: 1, Roles: map[string]auth.Permissions{"huge": {Read: []string{huge}}, "small": {}}}
+			g.table.V2 = &v2auth.Table{Version: 1, Roles: map[string]v2auth.Permissions{"huge": {Read: []string{huge}}, "small": {}}}
 		})
-		if _, _, err := m.Change(t.Context(), &auth.Command{Op: auth.OpDeleteRole, Name: "small"}, nil); err != nil {
+		if _, _, err := m.Change(t.Context(), &v2auth.Command{Op: v2auth.OpDeleteRole, Name: "small"}, nil); err != nil {
 			t.Errorf("shrinking: %v", err)
 		}
 	})
@@ -235,7 +235,7 @@ func TestOnlyOneAPIIsEnabledFirst(t *testing.T) {
 	}
 	enable := [2]func(context.Context, *member) error{
 		func(ctx context.Context, m *member) error {
-			_, _, err := m.Change(ctx, &auth.Command{Op: auth.OpEnable}, func() error { return first(m) })
+			_, _, err := m.Change(ctx, &v2auth.Command{Op: v2auth.OpEnable}, func() error { return first(m) })
 			return err
 		},
 		func(ctx context.Context, m *member) error {

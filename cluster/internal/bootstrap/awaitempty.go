@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/peer"
-	"github.com/witan-kv/witan/internal/ctxtime"
+	"github.com/witan-kv/witan/internal/util/ctxtime"
 )
 
 const awaitEmptyAdvice = "start every member of --join, with its data if it has any, because a member that is down may hold the last copy of a cluster; " +

@@ -9,7 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/peer"
-	"github.com/witan-kv/witan/internal/ctxtime"
+	"github.com/witan-kv/witan/internal/util/ctxtime"
 )
 
 // A restore makes a new cluster that clients cannot tell from the old one, since both have the same key and users.

@@ -13,7 +13,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster/internal/groupid"
-	"github.com/witan-kv/witan/internal/wakeup"
+	"github.com/witan-kv/witan/internal/util/wakeup"
 )
 
 // logInterval is the time between two lines on the progress of a transfer.

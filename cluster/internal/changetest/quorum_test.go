@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // A member that catches up responds, but cannot stand in for a lost voter. So at each step of its way to a vote, the

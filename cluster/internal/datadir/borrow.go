@@ -12,8 +12,8 @@ import (
 	"syscall"
 
 	"github.com/witan-kv/witan/internal/datafiles"
-	"github.com/witan-kv/witan/internal/durable"
-	"github.com/witan-kv/witan/internal/writable"
+	"github.com/witan-kv/witan/internal/util/durable"
+	"github.com/witan-kv/witan/internal/util/writable"
 )
 
 // This file has the locks of offline commands, which may run as another user than the member, or on a read-only mount.

@@ -18,9 +18,9 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/internal/datafiles"
-	"github.com/witan-kv/witan/internal/dirglob"
-	"github.com/witan-kv/witan/internal/durable"
-	"github.com/witan-kv/witan/internal/writable"
+	"github.com/witan-kv/witan/internal/util/dirglob"
+	"github.com/witan-kv/witan/internal/util/durable"
+	"github.com/witan-kv/witan/internal/util/writable"
 )
 
 // Names in a data directory, besides those of RaftDir and StoreDir.

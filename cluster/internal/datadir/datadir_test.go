@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/strictjson"
+	"github.com/witan-kv/witan/internal/util/strictjson"
 )
 
 func mkdirs(t *testing.T, dir string, names ...string) {

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/etcdsnap"
-	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/util/durable"
 )
 
 // Runbooks for etcd restore a member by replacing the folder member/ in its data directory. witan does not read that

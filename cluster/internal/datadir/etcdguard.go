@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/util/durable"
 )
 
 // etcd ignores witan's files, so it would serve an empty store from the same data directory, for example after

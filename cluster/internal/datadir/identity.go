@@ -11,12 +11,12 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/groupid"
-	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/strictjson"
-	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/internal/util/durable"
+	"github.com/witan-kv/witan/internal/util/strictjson"
 )
 
 // Identity says whose data a data directory holds. It is synced before the first replica starts,
@@ -70,7 +70,7 @@ type Identity struct {
 	// if the cluster began empty. A key group's log is only valid on top of that state.
 	Lineage string `json:"seed,omitempty"`
 	// Auth holds the users and roles of that initial state, until they are in the log.
-	Auth *auth.Table `json:"auth,omitempty"`
+	Auth *v2auth.Table `json:"auth,omitempty"`
 	// V3Auth is the same for the v3 API. It needs a FirstVersion of 2.
 	V3Auth *v3auth.Table `json:"flatAuth,omitempty"`
 	// Removed are the ids that were already banned when the cluster began.

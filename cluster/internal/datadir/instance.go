@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/util/durable"
 )
 
 // NewInstance returns a random, non-zero number to identify a data directory. Members authenticate

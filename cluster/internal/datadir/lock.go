@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/util/durable"
 )
 
 // Lock is the exclusive lock of a data directory. It is safe for concurrent use.

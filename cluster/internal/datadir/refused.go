@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/util/durable"
 )
 
 // restoreRefusedFile records that a member that was restored alone has found another cluster alive. Without it, a supervisor

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/witan-kv/witan/cluster/internal/groupid"
-	"github.com/witan-kv/witan/internal/strictjson"
+	"github.com/witan-kv/witan/internal/util/strictjson"
 )
 
 // AddedGroup is a group that the cluster has gained, and of which the directory holds a replica.

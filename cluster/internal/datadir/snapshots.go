@@ -5,7 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/witan-kv/witan/internal/dirglob"
+	"github.com/witan-kv/witan/internal/util/dirglob"
 )
 
 // Dragonboat writes another member's snapshot to a file, in a directory that ends in .receiving until the

@@ -14,8 +14,8 @@ import (
 	"github.com/rs/zerolog"
 	"golang.org/x/sys/unix"
 
-	"github.com/witan-kv/witan/internal/beat"
 	"github.com/witan-kv/witan/internal/testseam"
+	"github.com/witan-kv/witan/internal/util/beat"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"go.etcd.io/etcd/api/v3/authpb"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 )
 
 // The keys of the auth bucket.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/etcdsnap"
-	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/store/backup"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/witan-kv/witan/internal/envelope"
+	"github.com/witan-kv/witan/store/envelope"
 )
 
 const (

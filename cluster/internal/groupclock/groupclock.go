@@ -35,8 +35,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/internal/beat"
-	"github.com/witan-kv/witan/internal/envelope"
+	"github.com/witan-kv/witan/internal/util/beat"
+	"github.com/witan-kv/witan/store/envelope"
 )
 
 // Source is the state machine that holds the clock.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/envelope"
+	"github.com/witan-kv/witan/store/envelope"
 )
 
 const ms = time.Millisecond

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/witan-kv/witan/internal/envelope"
+	"github.com/witan-kv/witan/store/envelope"
 )
 
 // entry is an entry of the simulated log. Its times count from the start.

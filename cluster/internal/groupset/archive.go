@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/archive"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
-	"github.com/witan-kv/witan/internal/archive"
 )
 
 const (

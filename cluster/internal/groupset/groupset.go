@@ -24,7 +24,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/upgrade"
 	"github.com/witan-kv/witan/cluster/internal/v2groups"
 	"github.com/witan-kv/witan/cluster/internal/v3group"
-	"github.com/witan-kv/witan/internal/wakeup"
+	"github.com/witan-kv/witan/internal/util/wakeup"
 )
 
 // Config holds the settings of a member's groups. cluster.Config explains them.

@@ -7,7 +7,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
-	"github.com/witan-kv/witan/internal/strictjson"
+	"github.com/witan-kv/witan/internal/util/strictjson"
 )
 
 // halt reports a disk error and blocks for ever. Nothing may be written after such an error, and a

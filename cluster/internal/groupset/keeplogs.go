@@ -10,7 +10,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/catchup"
 	"github.com/witan-kv/witan/cluster/internal/groupid"
-	"github.com/witan-kv/witan/internal/ctxtime"
+	"github.com/witan-kv/witan/internal/util/ctxtime"
 )
 
 // A member that catches up asks all members to keep their logs. The leader may change meanwhile, and no leader hears

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
-	"github.com/witan-kv/witan/internal/ctxtime"
-	"github.com/witan-kv/witan/internal/pipe"
+	"github.com/witan-kv/witan/internal/util/ctxtime"
+	"github.com/witan-kv/witan/internal/util/pipe"
 )
 
 // A snapshot, a backup, a listing and a large range are read at one index. So all that is overwritten meanwhile stays in the store,

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/catchup"
-	"github.com/witan-kv/witan/internal/ctxtime"
+	"github.com/witan-kv/witan/internal/util/ctxtime"
 )
 
 // This file decides what a leader gives up for the receiver of a snapshot. It gives up more if it cannot commit without that member.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/membership"
-	"github.com/witan-kv/witan/internal/wakeup"
+	"github.com/witan-kv/witan/internal/util/wakeup"
 )
 
 // Only the receiver knows that it has refused a snapshot for lack of room, and a new member has no client URL at which

@@ -12,7 +12,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/upgrade"
 	"github.com/witan-kv/witan/cluster/internal/v3group"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/v3kv"
+	"github.com/witan-kv/witan/store/v3kv"
 )
 
 // V3 returns the v3 group, or nil if this member does not run it yet.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/groupset"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
-	"github.com/witan-kv/witan/internal/beat"
-	"github.com/witan-kv/witan/internal/wakeup"
+	"github.com/witan-kv/witan/internal/util/beat"
+	"github.com/witan-kv/witan/internal/util/wakeup"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/peer"
-	"github.com/witan-kv/witan/internal/settinglog"
-	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/util/settinglog"
+	"github.com/witan-kv/witan/internal/util/shell"
 )
 
 // Flags are the settings of this member that the member table overrides.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/witan-kv/witan/internal/beat"
+	"github.com/witan-kv/witan/internal/util/beat"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/peer"
-	"github.com/witan-kv/witan/internal/settinglog"
+	"github.com/witan-kv/witan/internal/util/settinglog"
 )
 
 // A machine that was started once, for example by its package, has founded a cluster of one. If it is then given a

@@ -15,7 +15,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/tlserror"
+	"github.com/witan-kv/witan/internal/util/tlserror"
 )
 
 const (

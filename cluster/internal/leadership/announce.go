@@ -7,7 +7,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
-	"github.com/witan-kv/witan/internal/beat"
+	"github.com/witan-kv/witan/internal/util/beat"
 )
 
 // Announce tells the other members once per interval which groups this one leads, until ctx ends. On a slow

@@ -11,8 +11,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/internal/beat"
-	"github.com/witan-kv/witan/internal/leadrank"
+	"github.com/witan-kv/witan/cluster/leadrank"
+	"github.com/witan-kv/witan/internal/util/beat"
 )
 
 // Times of the Balancer, in election timeouts.

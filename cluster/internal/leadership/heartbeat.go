@@ -9,7 +9,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
-	"github.com/witan-kv/witan/internal/beat"
+	"github.com/witan-kv/witan/internal/util/beat"
 )
 
 // RemindNonVoters sends a heartbeat once per interval to the non-voters of the groups that this member

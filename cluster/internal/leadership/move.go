@@ -11,7 +11,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/internal/leadrank"
+	"github.com/witan-kv/witan/cluster/leadrank"
 )
 
 // movePause is the time between two attempts to transfer a group.

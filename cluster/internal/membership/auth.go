@@ -8,10 +8,10 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // keptAuthNonces is the number of auth changes for which a repeated proposal is recognized. An
@@ -21,12 +21,12 @@ const keptAuthNonces = 256
 // AuthTables holds the users and roles of both APIs at one point of the log. Neither table is nil.
 // Members send it to each other as JSON, so the names in the tags must stay.
 type AuthTables struct {
-	V2 *auth.Table   `json:"Tree"`
+	V2 *v2auth.Table `json:"Tree"`
 	V3 *v3auth.Table `json:"Flat"`
 }
 
 // noAuth is the AuthTables of a cluster that has never had users or roles.
-var noAuth = AuthTables{new(auth.Table), new(v3auth.Table)}
+var noAuth = AuthTables{new(v2auth.Table), new(v3auth.Table)}
 
 // Version rises with each change of either table, so one compare-and-swap and one confirmation cover
 // both. Below cluster version 2 it is the version of V2.
@@ -115,7 +115,7 @@ func (s *State) AuthUnconfirmed(version uint64) (names []string, changed <-chan 
 
 // ChangeAuth applies cmd to v2's users and roles if the AuthTables still have the given version, and
 // returns ErrAuthOutdated otherwise. The caller must have checked that cmd succeeds on that version.
-func (m *Manager) ChangeAuth(ctx context.Context, version uint64, cmd *auth.Command) error {
+func (m *Manager) ChangeAuth(ctx context.Context, version uint64, cmd *v2auth.Command) error {
 	_, err := m.propose(ctx, &command{Op: opAuthChange, Nonce: rand.Uint64(), AuthVersion: version, Auth: cmd})
 	return err
 }
@@ -137,7 +137,7 @@ func (m *Manager) ConfirmAuth(ctx context.Context, version uint64) error {
 }
 
 // SeedAuth sets v2's users and roles in a cluster that has never had any. Otherwise it has no effect.
-func (m *Manager) SeedAuth(ctx context.Context, seed *auth.Table) error {
+func (m *Manager) SeedAuth(ctx context.Context, seed *v2auth.Table) error {
 	_, err := m.propose(ctx, &command{Op: opAuthSeed, AuthSeed: seed})
 	return err
 }

@@ -8,11 +8,11 @@ import (
 
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
-	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/groupid"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/strictjson"
-	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/internal/util/strictjson"
 )
 
 // newestFormat is the newest format of the meta group's log entries and snapshots, with the users and
@@ -36,9 +36,9 @@ type command struct {
 	Change     uint64   `json:"change,omitempty"`
 	Shard      uint64   `json:"shard,omitempty"`
 
-	Auth        *auth.Command `json:"auth,omitempty"`
-	AuthVersion uint64        `json:"authVersion,omitempty"`
-	AuthSeed    *auth.Table   `json:"authSeed,omitempty"`
+	Auth        *v2auth.Command `json:"auth,omitempty"`
+	AuthVersion uint64          `json:"authVersion,omitempty"`
+	AuthSeed    *v2auth.Table   `json:"authSeed,omitempty"`
 
 	V3Auth     *v3auth.Command `json:"flatAuth,omitempty"`
 	V3AuthSeed *v3auth.Table   `json:"flatAuthSeed,omitempty"`
@@ -127,8 +127,8 @@ func (c *command) checkOp() error {
 			return errors.New("a change of users and roles is empty")
 		}
 		switch c.Auth.Op {
-		case auth.OpEnable, auth.OpDisable, auth.OpCreateUser, auth.OpPutUser, auth.OpUpdateUser, auth.OpDeleteUser,
-			auth.OpCreateRole, auth.OpUpdateRole, auth.OpDeleteRole:
+		case v2auth.OpEnable, v2auth.OpDisable, v2auth.OpCreateUser, v2auth.OpPutUser, v2auth.OpUpdateUser, v2auth.OpDeleteUser,
+			v2auth.OpCreateRole, v2auth.OpUpdateRole, v2auth.OpDeleteRole:
 			return nil
 		}
 		return fmt.Errorf("the operation %q on users and roles is unknown", c.Auth.Op)

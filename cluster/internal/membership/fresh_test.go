@@ -7,8 +7,8 @@ import (
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 func TestFreshCluster(t *testing.T) {

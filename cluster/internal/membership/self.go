@@ -10,7 +10,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/v3kv"
+	"github.com/witan-kv/witan/store/v3kv"
 )
 
 // This file handles the member's own record: it publishes it at the start, and notices its removal.

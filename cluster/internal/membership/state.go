@@ -16,7 +16,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/strictjson"
+	"github.com/witan-kv/witan/internal/util/strictjson"
 )
 
 // State is the meta group's state machine on this member. The table is small, so it lives in memory

@@ -9,7 +9,7 @@ import (
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/internal/strictjson"
+	"github.com/witan-kv/witan/internal/util/strictjson"
 )
 
 func TestEntriesThatAreNotUnderstood(t *testing.T) {

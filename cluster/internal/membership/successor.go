@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/internal/leadrank"
+	"github.com/witan-kv/witan/cluster/leadrank"
 )
 
 // During a transfer the leader drops proposals and ignores other transfers, until the target has won or an

@@ -5,9 +5,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/groupid"
-	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 )
 
 // Table is the replicated state of the meta group. It describes the desired membership; the
@@ -25,7 +25,7 @@ type Table struct {
 	// Change is the membership change in progress, or nil. There is at most one at a time.
 	Change *change `json:"change,omitempty"`
 	// Auth holds the users and roles of the v2 API. It is nil before their first change.
-	Auth *auth.Table `json:"auth,omitempty"`
+	Auth *v2auth.Table `json:"auth,omitempty"`
 	// V3Auth is the same for the v3 API. It is nil below cluster version 2.
 	V3Auth *v3auth.Table `json:"flatAuth,omitempty"`
 	// AuthNonces identifies the latest changes of both, newest first.

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/witan-kv/witan/internal/unixsocket"
+	"github.com/witan-kv/witan/internal/util/unixsocket"
 )
 
 // MaxPeerURLs is how many peer URLs a member may have. They are stored by all members, tried in

@@ -17,8 +17,8 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/internal/v2groups"
 	"github.com/witan-kv/witan/cluster/internal/v3group"
+	"github.com/witan-kv/witan/cluster/leadrank"
 	"github.com/witan-kv/witan/cluster/peer"
-	"github.com/witan-kv/witan/internal/leadrank"
 	"github.com/witan-kv/witan/watch"
 	"github.com/witan-kv/witan/watch/flatwatch"
 )

@@ -6,7 +6,7 @@ import (
 	"math"
 
 	"github.com/witan-kv/witan/cluster/peer"
-	"github.com/witan-kv/witan/internal/envelope"
+	"github.com/witan-kv/witan/store/envelope"
 )
 
 // maxFloorLead is how far the floor of a command may be above the highest index on this member.

@@ -1,6 +1,6 @@
 package proposal
 
-import "github.com/witan-kv/witan/internal/envelope"
+import "github.com/witan-kv/witan/store/envelope"
 
 // Codec is all that this package knows about the commands C of one kind of group. The methods that
 // a write passes take the command by value: a pointer would move it to the heap.

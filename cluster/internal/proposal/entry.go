@@ -6,8 +6,8 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/witan-kv/witan/internal/envelope"
-	"github.com/witan-kv/witan/internal/strictjson"
+	"github.com/witan-kv/witan/internal/util/strictjson"
+	"github.com/witan-kv/witan/store/envelope"
 )
 
 // An entry of the log is a sequence of commands. Each is preceded by its length as a

@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/witan-kv/witan/cluster/peer"
-	"github.com/witan-kv/witan/internal/envelope"
+	"github.com/witan-kv/witan/store/envelope"
 )
 
 // note is a command whose operation is a text.

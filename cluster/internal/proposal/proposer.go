@@ -20,9 +20,9 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/groupclock"
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/internal/beat"
-	"github.com/witan-kv/witan/internal/envelope"
-	"github.com/witan-kv/witan/internal/reauth"
+	"github.com/witan-kv/witan/cluster/reauth"
+	"github.com/witan-kv/witan/internal/util/beat"
+	"github.com/witan-kv/witan/store/envelope"
 )
 
 // maxPending limits the proposals that wait for a result, renewals apart. Dragonboat rejects more than 2,048

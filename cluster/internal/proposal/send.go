@@ -10,7 +10,7 @@ import (
 	"github.com/lni/dragonboat/v4"
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/internal/envelope"
+	"github.com/witan-kv/witan/store/envelope"
 )
 
 // firstResend is how long a bundle waits for its result before it is sent again. The time doubles

@@ -10,8 +10,8 @@ import (
 
 	"github.com/lni/dragonboat/v4"
 
-	"github.com/witan-kv/witan/internal/beat"
-	"github.com/witan-kv/witan/internal/wakeup"
+	"github.com/witan-kv/witan/internal/util/beat"
+	"github.com/witan-kv/witan/internal/util/wakeup"
 )
 
 // Dragonboat would compact a raft log by the number of its entries only, which can be many gigabytes, and without

@@ -18,7 +18,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/groupclock"
 	"github.com/witan-kv/witan/cluster/internal/proposal"
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/internal/envelope"
+	"github.com/witan-kv/witan/store/envelope"
 )
 
 // Config holds the settings of one group. All fields but Lineage are required, unless they say otherwise.

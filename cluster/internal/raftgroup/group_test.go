@@ -25,10 +25,10 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/internal/v3group"
 	"github.com/witan-kv/witan/cluster/peer"
-	"github.com/witan-kv/witan/internal/envelope"
-	"github.com/witan-kv/witan/internal/strictjson"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/util/strictjson"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/envelope"
 	"github.com/witan-kv/witan/store/flat"
 )
 

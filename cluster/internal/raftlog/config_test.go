@@ -11,7 +11,7 @@ import (
 	"github.com/lni/dragonboat/v4/raftpb"
 
 	"github.com/witan-kv/witan/cluster/internal/groupid"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 func TestNewTiming(t *testing.T) {

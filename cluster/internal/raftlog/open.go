@@ -15,9 +15,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/internal/beat"
-	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/internal/testseam"
+	"github.com/witan-kv/witan/internal/util/beat"
+	"github.com/witan-kv/witan/internal/util/durable"
 )
 
 // Open opens or creates the raft log in a locked data directory. It starts no replica. The caller

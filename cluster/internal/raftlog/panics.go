@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/util/durable"
 )
 
 // Dragonboat and Pebble report disk errors and damage by panicking. Where they do so in a call of

@@ -14,7 +14,7 @@ import (
 	pb "github.com/lni/dragonboat/v4/raftpb"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/internal/dirglob"
+	"github.com/witan-kv/witan/internal/util/dirglob"
 	"github.com/witan-kv/witan/store"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
-	"github.com/witan-kv/witan/internal/wakeup"
+	"github.com/witan-kv/witan/internal/util/wakeup"
 )
 
 // A peer that refuses this member may be the odd one out: if a majority was set back to old disks and has gone on,

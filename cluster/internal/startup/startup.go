@@ -26,8 +26,8 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/upgrade"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cluster/peer"
-	"github.com/witan-kv/witan/internal/hostcheck"
-	"github.com/witan-kv/witan/internal/wakeup"
+	"github.com/witan-kv/witan/internal/util/hostcheck"
+	"github.com/witan-kv/witan/internal/util/wakeup"
 )
 
 // JoinMode selects how a member without data finds its cluster. "" is JoinNew.

@@ -25,8 +25,8 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/v2groups"
 	"github.com/witan-kv/witan/internal/contender"
 	"github.com/witan-kv/witan/internal/coord"
-	"github.com/witan-kv/witan/internal/ctxtime"
-	"github.com/witan-kv/witan/internal/wakeup"
+	"github.com/witan-kv/witan/internal/util/ctxtime"
+	"github.com/witan-kv/witan/internal/util/wakeup"
 	"github.com/witan-kv/witan/store"
 )
 

@@ -23,7 +23,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/settinglog"
+	"github.com/witan-kv/witan/internal/util/settinglog"
 )
 
 // retryPause is the time between two rounds while the version waits. It matters only after a failure:

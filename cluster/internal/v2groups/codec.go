@@ -6,8 +6,8 @@ import (
 	"unsafe"
 
 	"github.com/witan-kv/witan/cluster/internal/proposal"
-	"github.com/witan-kv/witan/internal/envelope"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/envelope"
 )
 
 // DecodeEntry returns the commands in an entry of a key group's log. They may refer to entry, which

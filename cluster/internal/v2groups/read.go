@@ -9,8 +9,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/internal/changelist"
-	"github.com/witan-kv/witan/internal/timeindex"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/timeindex"
 )
 
 // Read is a request for Get.

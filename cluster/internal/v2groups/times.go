@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"github.com/witan-kv/witan/internal/timeindex"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/timeindex"
 )
 
 // getAtTime reads a node as it was at r.Time.

@@ -19,9 +19,9 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/proposal"
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/flat"
+	"github.com/witan-kv/witan/store/v3kv"
 	"github.com/witan-kv/witan/watch/flatwatch"
 )
 

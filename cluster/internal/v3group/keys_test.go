@@ -13,8 +13,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/cluster/clustertest"
-	"github.com/witan-kv/witan/internal/simtest"
-	"github.com/witan-kv/witan/internal/v3kv"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
+	"github.com/witan-kv/witan/store/v3kv"
 )
 
 type discardedParts struct{}

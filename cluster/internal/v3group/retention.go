@@ -11,8 +11,8 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
-	"github.com/witan-kv/witan/internal/beat"
 	"github.com/witan-kv/witan/internal/formats"
+	"github.com/witan-kv/witan/internal/util/beat"
 	"github.com/witan-kv/witan/store"
 )
 

@@ -7,8 +7,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/witan-kv/witan/internal/timefmt"
-	"github.com/witan-kv/witan/internal/timeindex"
+	"github.com/witan-kv/witan/internal/util/timefmt"
+	"github.com/witan-kv/witan/store/timeindex"
 )
 
 // RevisionAt implements v3kv.Times.

@@ -6,8 +6,8 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/store/flat"
+	"github.com/witan-kv/witan/store/v3kv"
 )
 
 // defaultMaxTxnOps is etcd's.

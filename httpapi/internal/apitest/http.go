@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/net/websocket"
 
-	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 	"github.com/witan-kv/witan/openapi/openapitest"
 )
 

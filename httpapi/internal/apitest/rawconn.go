@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // RawConn is a raw HTTP client that can send malformed requests.

@@ -10,10 +10,10 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/v2auth"
+	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // Basic returns the header line for "user:password".
@@ -22,7 +22,7 @@ func Basic(credentials string) string {
 }
 
 // ChangeAuth applies commands to v2's users and roles, or fails the test.
-func ChangeAuth(tb testing.TB, b httpapi.Backend, commands ...auth.Command) {
+func ChangeAuth(tb testing.TB, b httpapi.Backend, commands ...v2auth.Command) {
 	tb.Helper()
 	for _, c := range commands {
 		if _, _, err := b.ChangeAuthIf(tb.Context(), &c, nil); err != nil {
@@ -39,17 +39,17 @@ func AddUser(tb testing.TB, b httpapi.Backend, name, read, write string) {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	ChangeAuth(tb, b, auth.Command{Op: auth.OpCreateUser, Name: name, Hash: string(hash), GrantRoles: []string{name}})
-	if name != auth.Root {
-		ChangeAuth(tb, b, auth.Command{Op: auth.OpCreateRole, Name: name, Grant: auth.Permissions{Read: strings.Fields(read), Write: strings.Fields(write)}})
+	ChangeAuth(tb, b, v2auth.Command{Op: v2auth.OpCreateUser, Name: name, Hash: string(hash), GrantRoles: []string{name}})
+	if name != v2auth.Root {
+		ChangeAuth(tb, b, v2auth.Command{Op: v2auth.OpCreateRole, Name: name, Grant: v2auth.Permissions{Read: strings.Fields(read), Write: strings.Fields(write)}})
 	}
 }
 
 // EnableAuth adds root and enables auth. Guests may read /pub/* and the key /dir.
 func EnableAuth(tb testing.TB, b httpapi.Backend) {
 	tb.Helper()
-	AddUser(tb, b, auth.Root, "", "")
-	ChangeAuth(tb, b, auth.Command{Op: auth.OpEnable, Grant: auth.Permissions{Read: []string{"/pub/*", "/dir"}}})
+	AddUser(tb, b, v2auth.Root, "", "")
+	ChangeAuth(tb, b, v2auth.Command{Op: v2auth.OpEnable, Grant: v2auth.Permissions{Read: []string{"/pub/*", "/dir"}}})
 }
 
 // TwoAPIs is a member that has users in both APIs. v2's have the password "pw", and v3's "v3". In each API, root and
@@ -84,7 +84,7 @@ func (m TwoAPIs) SetAuth(v2, v3 bool) (changed bool) {
 		case err != nil:
 			return false
 		case hasV2.Enabled != v2:
-			_, _, _ = m.ChangeAuth(ctx, &auth.Command{Op: map[bool]auth.Op{true: auth.OpEnable, false: auth.OpDisable}[v2]})
+			_, _, _ = m.ChangeAuth(ctx, &v2auth.Command{Op: map[bool]v2auth.Op{true: v2auth.OpEnable, false: v2auth.OpDisable}[v2]})
 		case hasV3.Enabled != v3:
 			_, _ = m.ChangeFlatAuth(ctx, &v3auth.Command{Op: map[bool]v3auth.Op{true: v3auth.OpEnable, false: v3auth.OpDisable}[v3]}, nil)
 		default:
@@ -131,10 +131,10 @@ func StartTwoAPIs(t *testing.T) TwoAPIs {
 		t.Fatal(err)
 	}
 	m.SetUnified(false)
-	AddUser(t, m, auth.Root, "", "")
+	AddUser(t, m, v2auth.Root, "", "")
 	AddUser(t, m, "app", "/app* /services/app/* app/*", "/app* app/*")
 	AddUser(t, m, "idle", "", "")
-	ChangeAuth(t, m, auth.Command{Op: auth.OpCreateUser, Name: "admin2", Hash: string(hash), GrantRoles: []string{auth.Root}})
+	ChangeAuth(t, m, v2auth.Command{Op: v2auth.OpCreateUser, Name: "admin2", Hash: string(hash), GrantRoles: []string{v2auth.Root}})
 	m.ChangeV3(v3auth.Command{Op: v3auth.OpAddRole, Role: "app"})
 	m.GrantV3("app/", "app0")
 	for user, role := range map[string]string{v3auth.Root: v3auth.Root, "admin3": v3auth.Root, "app": "app", "idle": ""} {

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/internal/budget"
-	"github.com/witan-kv/witan/internal/refcount"
+	"github.com/witan-kv/witan/internal/util/refcount"
 )
 
 // Lifetime is how long a result, even a failure, serves further requests.

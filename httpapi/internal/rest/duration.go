@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/witan-kv/witan/internal/timefmt"
+	"github.com/witan-kv/witan/internal/util/timefmt"
 )
 
 // DurationForms tells a client how to write a duration. It follows the words "use a".

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/apierror"
-	"github.com/witan-kv/witan/internal/beat"
+	"github.com/witan-kv/witan/internal/util/beat"
 )
 
 const (

@@ -13,7 +13,6 @@ import (
 
 const headerAfter = "X-Witan-After"
 
-
 // LinkNext sets the headers of a page whose successor is the same request with another "after".
 func LinkNext(h http.Header, r *http.Request, after string) {
 	var query strings.Builder

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/witan-kv/witan/internal/hedge"
 	"github.com/witan-kv/witan/internal/service"
+	"github.com/witan-kv/witan/internal/util/hedge"
 )
 
 const (

@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // EventHistory is a value for --event-history that makes ageing cheap.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/coord"
-	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/internal/service"
+	"github.com/witan-kv/witan/internal/util/ctxtime"
 	"github.com/witan-kv/witan/openapi/client"
 )
 

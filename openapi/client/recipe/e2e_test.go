@@ -7,11 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 )
 
 func TestE2ERecipesOnEtcd(t *testing.T) {
-	endpoint := witantest.StartEtcd(t).URL
+	endpoint := binaries.StartEtcd(t).URL
 	testRecipes(t, endpoint)
 	t.Run("delays", func(t *testing.T) { testDelaysNeedBatches(newFixture(t, endpoint)) })
 }

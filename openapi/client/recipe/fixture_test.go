@@ -10,8 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/openapi/client"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // longTTL outlasts every test, so a key that is left behind makes the test fail.
@@ -64,7 +64,7 @@ func (f fixture) leaseKeys() (keys []string) {
 
 func (f fixture) awaitLeases(n int) {
 	f.Helper()
-	witantest.Eventually(f, "the number of leases is reached", func() bool { return len(f.leaseKeys()) == n })
+	binaries.Eventually(f, "the number of leases is reached", func() bool { return len(f.leaseKeys()) == n })
 }
 
 func (f fixture) wantError(got, want error) {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/coord"
-	"github.com/witan-kv/witan/internal/hedge"
+	"github.com/witan-kv/witan/internal/util/hedge"
 	"github.com/witan-kv/witan/openapi/client"
 )
 

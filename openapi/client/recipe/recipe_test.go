@@ -12,13 +12,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/ctxtime"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
+	"github.com/witan-kv/witan/internal/util/ctxtime"
 	"github.com/witan-kv/witan/openapi/client"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 func TestRecipes(t *testing.T) {
-	endpoint := witantest.Start(t, "--groups", "4").URL
+	endpoint := binaries.Start(t, "--groups", "4").URL
 	testRecipes(t, endpoint)
 	t.Run("guard", func(t *testing.T) { testGuard(newFixture(t, endpoint)) })
 	t.Run("tries", func(t *testing.T) { testTries(t, endpoint) })
@@ -71,7 +71,7 @@ func testGuard(f fixture) {
 func testRenewal(f fixture) {
 	lock := f.lock()
 	lock.TTL = 0
-	witantest.Eventually(f, "a lease is renewed", func() bool {
+	binaries.Eventually(f, "a lease is renewed", func() bool {
 		lock.TTL += time.Second
 		lease := must(lock.Acquire(f.ctx))
 		defer lease.held.Abort(f.ctx)

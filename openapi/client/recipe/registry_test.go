@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/coord"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/openapi/client"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 func testAttributes(f fixture) {
@@ -44,7 +44,7 @@ func testAttributes(f fixture) {
 
 	// An invalid one is replaced.
 	must(f.client.Set(f.ctx, key, `{"weight":700}`, nil))
-	witantest.Eventually(f, "the instance is listed again", func() bool { return fmt.Sprint(must(r.Addresses(f.ctx))) == "[a:1]" })
+	binaries.Eventually(f, "the instance is listed again", func() bool { return fmt.Sprint(must(r.Addresses(f.ctx))) == "[a:1]" })
 
 	leave()
 	f.wantEqual(*(<-last).Weight, 7)

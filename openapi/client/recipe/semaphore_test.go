@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 )
 
 func (f fixture) semaphore(limit int) Semaphore {
@@ -31,7 +31,7 @@ func testSemaphore(f fixture) {
 			return http.DefaultTransport.RoundTrip(r)
 		})
 		waiters = append(waiters, background(func() *Lease { return must(observed.semaphore(2).Acquire(f.ctx)) }))
-		witantest.Eventually(f, fmt.Sprint("waiter ", i, " watches"), func() bool { return watchesDir.Load() || watchesOther.Load() })
+		binaries.Eventually(f, fmt.Sprint("waiter ", i, " watches"), func() bool { return watchesDir.Load() || watchesOther.Load() })
 		f.wantEqual(watchesDir.Load(), i == 0)
 	}
 	f.wantError(leaves.Release(f.ctx), nil)

@@ -15,13 +15,13 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/coord"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/openapi/client"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 func TestTopic(t *testing.T) {
 	t.Parallel()
-	endpoint := witantest.Start(t, "--groups", "4").URL
+	endpoint := binaries.Start(t, "--groups", "4").URL
 	for name, test := range map[string]func(fixture){
 		"order": testTopicOrder, "resume": testTopicResume, "standby": testTopicStandby, "missed": testTopicMissed,
 		"chain": testTopicChain, "lost answers": testTopicLostAnswers, "cost": testTopicCost, "refusals": testTopicRejections,
@@ -36,7 +36,7 @@ func TestTopic(t *testing.T) {
 // TestTopicShortHistory has a member of its own, because it makes that forget its history.
 func TestTopicShortHistory(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t, witantest.Start(t, "--event-history", "10").URL)
+	f := newFixture(t, binaries.Start(t, "--event-history", "10").URL)
 	away := f.subscribe("n")
 	f.wantError(away.Close(f.ctx), nil)
 	want := []string{"unverified", "first", "at least 1"}
@@ -51,7 +51,7 @@ func TestTopicShortHistory(t *testing.T) {
 	}
 	must(f.client.Batch(f.ctx, ops...))
 	f.publish("last")
-	witantest.Eventually(f, "the message has expired and the history is cleared", func() bool {
+	binaries.Eventually(f, "the message has expired and the history is cleared", func() bool {
 		must(f.client.Set(f.ctx, "/other", "", nil))
 		return isGone(errorOf(f.client.Get(f.ctx, f.dir+"/"+expired, nil))) &&
 			errors.Is(errorOf(f.client.Events(f.ctx, f.dir, away.saved.Index+coord.TopicPage, nil)), client.ErrHistoryCleared)
@@ -160,7 +160,7 @@ func testTopicResume(f fixture) {
 	f.forKeys(client.Op{Op: client.OpSet}, f.dir+"/noise", idleSave/4+1) // four groups
 	ctx, cancel := context.WithCancel(f.ctx)
 	idle := background(func() error { return errorOf(s.Next(ctx)) })
-	witantest.Eventually(f, "the position moves", func() bool { return must(f.client.Get(f.ctx, s.named.Key(), nil)).Node.Value != fmt.Sprint(before) })
+	binaries.Eventually(f, "the position moves", func() bool { return must(f.client.Get(f.ctx, s.named.Key(), nil)).Node.Value != fmt.Sprint(before) })
 	cancel()
 	f.wantError(<-idle, context.Canceled)
 	f.wantError(s.Close(f.ctx), nil)

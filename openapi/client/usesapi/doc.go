@@ -8,4 +8,4 @@
 package usesapi
 
 //go:generate go run github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.8.2 -config oapi-codegen.yaml ../../openapi.yaml
-//go:generate go run ../../../scripts/growable usesapi.gen.go
+//go:generate go run ../../../scripts/gen/growable usesapi.gen.go

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/openapi"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/usesapi"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // The generator selects operations by their tags, and this test by their paths.
@@ -86,7 +86,7 @@ func must[T any](v T, err error) T {
 
 func TestAgainstAMember(t *testing.T) {
 	// The first endpoint is down.
-	c := must(client.New(client.Config{Endpoints: []string{witantest.FreeAddr(t), witantest.Start(t).URL}}))
+	c := must(client.New(client.Config{Endpoints: []string{binaries.FreeAddr(t), binaries.Start(t).URL}}))
 	defer c.Close()
 	u, ctx := must(usesapi.NewClientWithResponses("/", usesapi.WithHTTPClient(c))), t.Context()
 	const name, binary = "50% off?", "M\xfcller\x00"

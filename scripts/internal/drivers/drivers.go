@@ -1,5 +1,5 @@
 // Package drivers controls the small programs through which tests and the benchmark use the libraries for Python,
-// JavaScript and Java. scripts/clienttest/README.md describes their protocol.
+// JavaScript and Java. scripts/tests/clienttest/README.md describes their protocol.
 package drivers
 
 import (
@@ -43,7 +43,7 @@ func Languages() []Language {
 // Asyncio returns the asynchronous client of the Python library.
 func Asyncio() Language { return python("asyncio", "driver_aio.py") }
 
-const directory = "scripts/clienttest/drivers/"
+const directory = "scripts/tests/clienttest/drivers/"
 
 func python(name, driver string) Language {
 	runtime := cmp.Or(os.Getenv("CLIENT_PYTHON"), "/usr/bin/python3")

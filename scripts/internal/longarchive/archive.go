@@ -14,9 +14,9 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/witan-kv/witan/internal/archive"
-	"github.com/witan-kv/witan/internal/envelope"
+	"github.com/witan-kv/witan/cluster/archive"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/envelope"
 	"github.com/witan-kv/witan/store/flat"
 )
 

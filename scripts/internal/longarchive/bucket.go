@@ -16,7 +16,7 @@ import (
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
-	"github.com/witan-kv/witan/internal/archive"
+	"github.com/witan-kv/witan/cluster/archive"
 )
 
 // Server is an S3 server that needs no credentials, and delays each request.

@@ -17,8 +17,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/internal/secure"
 )
@@ -74,7 +74,7 @@ func Start(t *testing.T, config Config) *Cluster {
 	for _, m := range c.Members {
 		c.TLSURLs[m] = m.Client
 		if config.AlsoPlain {
-			c.TLSURLs[m] = "https://" + witantest.FreeAddr(t)
+			c.TLSURLs[m] = "https://" + binaries.FreeAddr(t)
 			m.Flags = []string{"--listen-client-urls", m.Client + "," + c.TLSURLs[m], "--advertise-client-urls", c.TLSURLs[m]}
 		}
 	}
@@ -104,7 +104,7 @@ func New(t *testing.T, config procs.Config) *procs.Cluster {
 // Binary returns the path of a server: witan's from witantest.Binary, and any other in bin/test, where make puts it.
 func Binary(t *testing.T, kind procs.Kind) string {
 	if kind == procs.Witan {
-		return witantest.Binary(t, "witan")
+		return binaries.Binary(t, "witan")
 	}
 	dir, err := os.Getwd()
 	Must(t, err)

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/witan-kv/witan/internal/ctxtime"
+	"github.com/witan-kv/witan/internal/util/ctxtime"
 )
 
 const (

@@ -17,9 +17,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/cluster/archive"
+	"github.com/witan-kv/witan/cluster/archive/archivetest"
 	"github.com/witan-kv/witan/cluster/offline"
-	"github.com/witan-kv/witan/internal/archive"
-	"github.com/witan-kv/witan/internal/archive/archivetest"
 	"github.com/witan-kv/witan/scripts/torture/harness"
 	"github.com/witan-kv/witan/store/backup"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/gateway"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 const gatewayName = "gateway:2379"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 	"github.com/witan-kv/witan/scripts/torture/harness"
 	"github.com/witan-kv/witan/scripts/torture/workload"
 )

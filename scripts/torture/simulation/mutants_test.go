@@ -56,12 +56,12 @@ var mutants = []struct{ name, file, right, wrong, checks string }{
 		"dead-waiter",
 	},
 	{
-		"a replay runs 300 ms past its moment", "internal/archive/play.go",
+		"a replay runs 300 ms past its moment", "cluster/archive/play.go",
 		"record.Time.After(until)", "record.Time.After(until.Add(300 * time.Millisecond))",
 		"archive-state|archive-moment",
 	},
 	{
-		"a piece waits for 15 s", "internal/archive/writer.go",
+		"a piece waits for 15 s", "cluster/archive/writer.go",
 		"since >= sealEvery", "since >= 15*time.Second",
 		"archive-loss|archive-gap",
 	},

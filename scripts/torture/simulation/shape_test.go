@@ -11,12 +11,12 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/archive"
+	"github.com/witan-kv/witan/cluster/archive/archivetest"
+	"github.com/witan-kv/witan/cluster/leadrank"
 	"github.com/witan-kv/witan/cluster/offline"
-	"github.com/witan-kv/witan/internal/archive"
-	"github.com/witan-kv/witan/internal/archive/archivetest"
-	"github.com/witan-kv/witan/internal/leadrank"
-	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 	"github.com/witan-kv/witan/scripts/internal/secure"
 )
 

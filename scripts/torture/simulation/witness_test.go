@@ -14,8 +14,8 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/cluster/auth"
-	"github.com/witan-kv/witan/internal/archive"
+	"github.com/witan-kv/witan/cluster/archive"
+	"github.com/witan-kv/witan/cluster/v2auth"
 	"github.com/witan-kv/witan/scripts/torture/harness"
 	"github.com/witan-kv/witan/store"
 )
@@ -61,7 +61,7 @@ func (a *auditor) startWitness(node *cluster.Node, c *cluster.Config, wrongClock
 	})
 	running.Go(func() {
 		for i := 0; harness.Sleep(ctx, 7*time.Second) == nil; i++ { // a change that fails is as good for the comparison
-			_, _, _ = node.ChangeAuth(ctx, &auth.Command{Op: []auth.Op{auth.OpCreateRole, auth.OpDeleteRole}[i%2], Name: w.name})
+			_, _, _ = node.ChangeAuth(ctx, &v2auth.Command{Op: []v2auth.Op{v2auth.OpCreateRole, v2auth.OpDeleteRole}[i%2], Name: w.name})
 		}
 	})
 	return func() {

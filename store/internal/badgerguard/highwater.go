@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"sync"
 
-	"github.com/witan-kv/witan/internal/durable"
-	"github.com/witan-kv/witan/internal/storefiles"
+	"github.com/witan-kv/witan/internal/util/durable"
+	"github.com/witan-kv/witan/store/storefiles"
 )
 
 const (

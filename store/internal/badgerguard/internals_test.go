@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/dirglob"
+	"github.com/witan-kv/witan/internal/util/dirglob"
 )
 
 func TestMissingFieldIsNamed(t *testing.T) {

@@ -3,7 +3,7 @@ package badgerguard
 import (
 	"os"
 
-	"github.com/witan-kv/witan/internal/dirglob"
+	"github.com/witan-kv/witan/internal/util/dirglob"
 )
 
 // hasMemtable reports whether dir has the log of a memtable, which a clean Close does not leave.

@@ -9,7 +9,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/witan-kv/witan/internal/dirglob"
+	"github.com/witan-kv/witan/internal/util/dirglob"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 

@@ -13,9 +13,9 @@ import (
 	"github.com/dgraph-io/badger/v4/options"
 	"github.com/rs/zerolog"
 
-	"github.com/witan-kv/witan/internal/dirglob"
-	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/internal/testseam"
+	"github.com/witan-kv/witan/internal/util/dirglob"
+	"github.com/witan-kv/witan/internal/util/durable"
 )
 
 // Options connects a DB to its owner.

@@ -11,7 +11,7 @@ import (
 	"github.com/dgraph-io/badger/v4/y"
 	"github.com/dgraph-io/ristretto/v2/z"
 
-	"github.com/witan-kv/witan/internal/dirglob"
+	"github.com/witan-kv/witan/internal/util/dirglob"
 )
 
 // Open notes which keys point into the value log, for all tables in parallel. So VerifyValues need not

@@ -13,7 +13,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4/pb"
 
-	"github.com/witan-kv/witan/internal/dirglob"
+	"github.com/witan-kv/witan/internal/util/dirglob"
 )
 
 // rollBackCompactions undoes the latest compactions of a closed database if their input tables

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/changelist"
-	"github.com/witan-kv/witan/internal/timeindex"
+	"github.com/witan-kv/witan/store/timeindex"
 )
 
 // Versions age by the time for which the log has been in use, on this member and on those that it was copied from.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/witan-kv/witan/internal/changelist"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/timeindex"
 	"github.com/witan-kv/witan/store/internal/wire"
+	"github.com/witan-kv/witan/store/timeindex"
 )
 
 // On disk and in snapshots the log is the journal of package mvcc, which becomes durable atomically with the tree.

@@ -22,7 +22,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/changelist"
-	"github.com/witan-kv/witan/internal/timeindex"
+	"github.com/witan-kv/witan/store/timeindex"
 )
 
 // Change is what one event did to one key. The new version is the Old of the next change, or is in the present tree.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/internal/changelist"
-	"github.com/witan-kv/witan/internal/timeindex"
+	"github.com/witan-kv/witan/store/timeindex"
 )
 
 func firstAfter(changes []Change, index uint64) int {

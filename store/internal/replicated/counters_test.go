@@ -6,7 +6,7 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/witan-kv/witan/internal/envelope"
+	"github.com/witan-kv/witan/store/envelope"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/replicated"
 	"github.com/witan-kv/witan/store/internal/wire"

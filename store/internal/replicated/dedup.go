@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/witan-kv/witan/internal/envelope"
+	"github.com/witan-kv/witan/store/envelope"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 

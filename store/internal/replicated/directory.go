@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/witan-kv/witan/internal/durable"
-	"github.com/witan-kv/witan/internal/storefiles"
+	"github.com/witan-kv/witan/internal/util/durable"
 	"github.com/witan-kv/witan/store/internal/mvcc"
+	"github.com/witan-kv/witan/store/storefiles"
 )
 
 // The directory of a store holds numbered databases, db-1, db-2 and so on, because Restore fills

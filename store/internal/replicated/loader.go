@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/util/durable"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 

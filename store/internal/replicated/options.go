@@ -8,9 +8,9 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/witan-kv/witan/internal/storefiles"
 	"github.com/witan-kv/witan/store/internal/badgerguard"
 	"github.com/witan-kv/witan/store/internal/mvcc"
+	"github.com/witan-kv/witan/store/storefiles"
 )
 
 // Options configures a Store. Dir and Groups are required. The fields are explained at those of the

@@ -6,7 +6,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/util/durable"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/snapshot"
 )

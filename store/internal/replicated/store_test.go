@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/envelope"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/envelope"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/replicated"
 	"github.com/witan-kv/witan/store/internal/snapshot"

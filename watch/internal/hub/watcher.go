@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/witan-kv/witan/internal/wakeup"
+	"github.com/witan-kv/witan/internal/util/wakeup"
 )
 
 // ErrEnded means that a watcher will return no more events, or that the hub is closed.

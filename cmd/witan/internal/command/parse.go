@@ -11,7 +11,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/internal/spelling"
-	"github.com/witan-kv/witan/internal/timefmt"
+	"github.com/witan-kv/witan/internal/util/timefmt"
 )
 
 // parse sets the flags and fills call. It returns flag.ErrHelp if the line asks for help.

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/location"
-	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/util/shell"
 )
 
 // The ports of --address and --join.

@@ -8,8 +8,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/witan-kv/witan/internal/agefile"
-	"github.com/witan-kv/witan/internal/unixsocket"
+	"github.com/witan-kv/witan/internal/util/agefile"
+	"github.com/witan-kv/witan/internal/util/unixsocket"
 )
 
 // cleanValue removes a carriage return, a trailing comment and surrounding quotes from the value of

@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/location"
-	"github.com/witan-kv/witan/internal/shell"
-	"github.com/witan-kv/witan/internal/writable"
+	"github.com/witan-kv/witan/internal/util/shell"
+	"github.com/witan-kv/witan/internal/util/writable"
 )
 
 // The sources of a data directory that no setting names.

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/location"
-	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/util/shell"
 )
 
 // RejectEtcdData returns an error if dir is a data directory of etcd. It names the steps that bring the data

@@ -5,8 +5,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cmd/witan/internal/location"
-	"github.com/witan-kv/witan/cmd/witan/internal/s3"
-	"github.com/witan-kv/witan/internal/agefile"
+	"github.com/witan-kv/witan/internal/util/agefile"
+	"github.com/witan-kv/witan/internal/util/s3"
 )
 
 // Config holds every setting, and its struct tags are the table of all flags. The command line, the

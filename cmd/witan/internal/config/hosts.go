@@ -3,7 +3,7 @@ package config
 import (
 	"slices"
 
-	"github.com/witan-kv/witan/internal/hostcheck"
+	"github.com/witan-kv/witan/internal/util/hostcheck"
 )
 
 // HostRules returns the names that plain HTTP requests may have in their Host header.

@@ -6,7 +6,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/internal/leadrank"
+	"github.com/witan-kv/witan/cluster/leadrank"
 )
 
 // Node returns the settings of the node, for the given version of the program and bytes of memory. c must be validated.

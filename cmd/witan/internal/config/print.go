@@ -9,7 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"github.com/witan-kv/witan/internal/agefile"
+	"github.com/witan-kv/witan/internal/util/agefile"
 )
 
 // WriteYAML writes the settings as a configuration file, each with its source in a comment. It

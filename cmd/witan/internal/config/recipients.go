@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/witan-kv/witan/internal/agefile"
+	"github.com/witan-kv/witan/internal/util/agefile"
 )
 
 // PublicKeys is a flag value like List, but repeating the flag adds to it: a key that is dropped

@@ -15,7 +15,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
-	"github.com/witan-kv/witan/internal/unixsocket"
+	"github.com/witan-kv/witan/internal/util/unixsocket"
 )
 
 // Peer returns the TLS settings for peers.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/internal/unixsocket"
+	"github.com/witan-kv/witan/internal/util/unixsocket"
 )
 
 // urlUse is the purpose of a URL, which decides the rules for it.

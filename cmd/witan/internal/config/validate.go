@@ -13,9 +13,9 @@ import (
 	"github.com/go-playground/validator/v10"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/cmd/witan/internal/s3"
 	"github.com/witan-kv/witan/internal/buildinfo"
-	"github.com/witan-kv/witan/internal/localpath"
+	"github.com/witan-kv/witan/internal/util/localpath"
+	"github.com/witan-kv/witan/internal/util/s3"
 )
 
 // Validate checks the settings without reading any file, and returns all errors, joined. It sets

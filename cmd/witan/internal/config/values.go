@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/witan-kv/witan/internal/timefmt"
+	"github.com/witan-kv/witan/internal/util/timefmt"
 )
 
 // List is a flag value of comma-separated items. Repeating the flag replaces the list, as in etcd.

@@ -6,7 +6,7 @@ import (
 	"runtime"
 	"syscall"
 
-	"github.com/witan-kv/witan/internal/dirglob"
+	"github.com/witan-kv/witan/internal/util/dirglob"
 )
 
 // Reserved is the minimum number of file descriptors kept for the store, the raft log and peer

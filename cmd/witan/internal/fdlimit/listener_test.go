@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // TestSlotsAreShared has two listeners with one slot between them.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/witan-kv/witan/internal/unixsocket"
+	"github.com/witan-kv/witan/internal/util/unixsocket"
 )
 
 // findLocal reports whether it has found this machine's member, and then leaves it among o.endpoints. Before,

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
-	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
 	"github.com/witan-kv/witan/internal/testutil/tlsserver"
+	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
 
 func TestOtherMachinesAloneDoNotCount(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
-	"github.com/witan-kv/witan/internal/unixsocket"
+	"github.com/witan-kv/witan/internal/util/unixsocket"
 )
 
 // serviceFiles hold the environment of the packages' services, witan.service and etcd.service.

@@ -11,9 +11,9 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 	"github.com/witan-kv/witan/internal/clienttls"
-	"github.com/witan-kv/witan/internal/pemfile"
-	"github.com/witan-kv/witan/internal/tlserror"
-	"github.com/witan-kv/witan/internal/unixsocket"
+	"github.com/witan-kv/witan/internal/util/pemfile"
+	"github.com/witan-kv/witan/internal/util/tlserror"
+	"github.com/witan-kv/witan/internal/util/unixsocket"
 )
 
 // client returns an HTTP client. It ignores HTTP_PROXY, so that a proxy cannot affect the result.

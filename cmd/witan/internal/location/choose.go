@@ -12,7 +12,7 @@ import (
 	"slices"
 
 	"github.com/witan-kv/witan/internal/datafiles"
-	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/util/shell"
 )
 
 const (

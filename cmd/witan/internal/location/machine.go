@@ -13,7 +13,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/internal/datafiles"
-	"github.com/witan-kv/witan/internal/writable"
+	"github.com/witan-kv/witan/internal/util/writable"
 )
 
 // Machine is the environment in which a command runs.

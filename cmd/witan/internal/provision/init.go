@@ -16,7 +16,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/internal/clusterkey"
-	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/util/shell"
 )
 
 // rootEnv is the file root.env. etcd's etcdctl reads only the ETCDCTL_ variables.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/internal/clusterkey"
-	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/util/durable"
 )
 
 // The files of init and rotate-key, which share a directory.

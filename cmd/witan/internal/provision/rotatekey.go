@@ -9,7 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
-	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/util/shell"
 )
 
 const rotationBegun = `%s now has generation %d, and still trusts the previous key. Next:

@@ -12,15 +12,15 @@ import (
 	"sync"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/archive"
+	"github.com/witan-kv/witan/cluster/backups"
 	"github.com/witan-kv/witan/cluster/offline"
-	"github.com/witan-kv/witan/cmd/witan/internal/backups"
 	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
-	"github.com/witan-kv/witan/cmd/witan/internal/s3"
-	"github.com/witan-kv/witan/internal/agefile"
-	"github.com/witan-kv/witan/internal/archive"
-	"github.com/witan-kv/witan/internal/shell"
-	"github.com/witan-kv/witan/internal/timefmt"
+	"github.com/witan-kv/witan/internal/util/agefile"
+	"github.com/witan-kv/witan/internal/util/s3"
+	"github.com/witan-kv/witan/internal/util/shell"
+	"github.com/witan-kv/witan/internal/util/timefmt"
 )
 
 // The memory of a replay. Its caches are small, so that the heap has room for pieces and for garbage.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/archive"
+	"github.com/witan-kv/witan/cluster/archive"
 )
 
 // unlistable is a bucket whose policy denies listing.

@@ -14,10 +14,10 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/witan-kv/witan/cluster/archive"
 	"github.com/witan-kv/witan/cmd/witan/internal/command"
-	"github.com/witan-kv/witan/internal/archive"
-	"github.com/witan-kv/witan/internal/shell"
-	"github.com/witan-kv/witan/internal/timefmt"
+	"github.com/witan-kv/witan/internal/util/shell"
+	"github.com/witan-kv/witan/internal/util/timefmt"
 )
 
 // changeTime is RFC 3339 with all digits, so that lines align and sort.

@@ -11,13 +11,13 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/witan-kv/witan/cluster/backups"
 	"github.com/witan-kv/witan/cluster/offline"
-	"github.com/witan-kv/witan/cmd/witan/internal/backups"
 	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
-	"github.com/witan-kv/witan/internal/durable"
-	"github.com/witan-kv/witan/internal/localpath"
 	"github.com/witan-kv/witan/internal/origin"
+	"github.com/witan-kv/witan/internal/util/durable"
+	"github.com/witan-kv/witan/internal/util/localpath"
 )
 
 const (

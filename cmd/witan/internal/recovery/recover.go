@@ -13,10 +13,10 @@ import (
 
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cmd/witan/internal/command"
-	"github.com/witan-kv/witan/internal/durable"
-	"github.com/witan-kv/witan/internal/localpath"
-	"github.com/witan-kv/witan/internal/shell"
-	"github.com/witan-kv/witan/internal/writable"
+	"github.com/witan-kv/witan/internal/util/durable"
+	"github.com/witan-kv/witan/internal/util/localpath"
+	"github.com/witan-kv/witan/internal/util/shell"
+	"github.com/witan-kv/witan/internal/util/writable"
 )
 
 // Recover is `witan recover`.

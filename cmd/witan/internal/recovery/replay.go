@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/command"
-	"github.com/witan-kv/witan/internal/agefile"
+	"github.com/witan-kv/witan/internal/util/agefile"
 )
 
 // replayCommand is what `witan replay` is asked to do.

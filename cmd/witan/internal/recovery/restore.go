@@ -12,14 +12,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/backups"
 	"github.com/witan-kv/witan/cluster/offline"
-	"github.com/witan-kv/witan/cmd/witan/internal/backups"
 	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
 	"github.com/witan-kv/witan/internal/datafiles"
-	"github.com/witan-kv/witan/internal/localpath"
 	"github.com/witan-kv/witan/internal/origin"
+	"github.com/witan-kv/witan/internal/util/localpath"
 )
 
 // restoration is what `witan restore` and `witan snapshot restore` are asked to do, beside the member's settings.

@@ -10,10 +10,10 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/backups"
 	"github.com/witan-kv/witan/cluster/offline"
-	"github.com/witan-kv/witan/cmd/witan/internal/backups"
 	"github.com/witan-kv/witan/internal/datafiles"
-	"github.com/witan-kv/witan/internal/timefmt"
+	"github.com/witan-kv/witan/internal/util/timefmt"
 )
 
 // open returns the backup to restore.

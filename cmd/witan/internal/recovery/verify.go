@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/archive"
+	"github.com/witan-kv/witan/cluster/backups"
 	"github.com/witan-kv/witan/cluster/offline"
-	"github.com/witan-kv/witan/cmd/witan/internal/backups"
 	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
-	"github.com/witan-kv/witan/internal/archive"
-	"github.com/witan-kv/witan/internal/timefmt"
+	"github.com/witan-kv/witan/internal/util/timefmt"
 )
 
 // verifyCommand is what `witan verify` is asked to do.

@@ -9,8 +9,8 @@ import (
 
 	"google.golang.org/grpc/codes"
 
-	"github.com/witan-kv/witan/internal/ctxtime"
-	"github.com/witan-kv/witan/internal/tlserror"
+	"github.com/witan-kv/witan/internal/util/ctxtime"
+	"github.com/witan-kv/witan/internal/util/tlserror"
 	"github.com/witan-kv/witan/openapi/client"
 )
 

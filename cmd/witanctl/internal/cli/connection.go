@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/loneauth"
-	"github.com/witan-kv/witan/internal/unixsocket"
+	"github.com/witan-kv/witan/internal/util/unixsocket"
 	"github.com/witan-kv/witan/openapi/client"
 )
 

@@ -8,8 +8,8 @@ import (
 	"net/http"
 
 	"github.com/witan-kv/witan/internal/clienttls"
-	"github.com/witan-kv/witan/internal/tlserror"
-	"github.com/witan-kv/witan/internal/unixsocket"
+	"github.com/witan-kv/witan/internal/util/tlserror"
+	"github.com/witan-kv/witan/internal/util/unixsocket"
 )
 
 // loadTLS returns nil if no flag asks for TLS.

@@ -24,8 +24,8 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/witan-kv/witan/internal/apierror"
-	"github.com/witan-kv/witan/internal/shell"
-	"github.com/witan-kv/witan/internal/unixsocket"
+	"github.com/witan-kv/witan/internal/util/shell"
+	"github.com/witan-kv/witan/internal/util/unixsocket"
 )
 
 const defaultV3Endpoint = "127.0.0.1:2379"

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/witan-kv/witan/internal/pemfile"
+	"github.com/witan-kv/witan/internal/util/pemfile"
 )
 
 // credentials takes the password from --password, --username, --password-file, the

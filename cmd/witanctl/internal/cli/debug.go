@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/internal/loneauth"
-	"github.com/witan-kv/witan/internal/unixsocket"
+	"github.com/witan-kv/witan/internal/util/unixsocket"
 	"github.com/witan-kv/witan/openapi/client"
 )
 

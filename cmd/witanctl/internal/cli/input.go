@@ -15,7 +15,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
-	"github.com/witan-kv/witan/internal/localpath"
+	"github.com/witan-kv/witan/internal/util/localpath"
 )
 
 // ReadInput reads a whole file, or standard input if name is "-".

@@ -16,7 +16,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
 
-	"github.com/witan-kv/witan/internal/ctxtime"
+	"github.com/witan-kv/witan/internal/util/ctxtime"
 	"github.com/witan-kv/witan/openapi/client"
 )
 

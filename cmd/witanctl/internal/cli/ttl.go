@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/witan-kv/witan/internal/timefmt"
+	"github.com/witan-kv/witan/internal/util/timefmt"
 )
 
 // TTL is the value of a flag for a time to live: a duration, or seconds as in the --ttl of set.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
-	"github.com/witan-kv/witan/internal/timefmt"
+	"github.com/witan-kv/witan/internal/util/timefmt"
 	"github.com/witan-kv/witan/openapi/client"
 )
 

@@ -13,8 +13,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/undo"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 const maxRequestBytes = 1 << 20
@@ -34,7 +34,7 @@ type fixture struct {
 }
 
 func TestV3(t *testing.T) {
-	m := witantest.Start(t, "--max-request-bytes", fmt.Sprint(maxRequestBytes))
+	m := binaries.Start(t, "--max-request-bytes", fmt.Sprint(maxRequestBytes))
 	c := must(clientv3.New(clientv3.Config{Endpoints: []string{m.URL}, Logger: zap.NewNop()}))
 	s := V3(c, time.Minute, t.Errorf)
 	defer s.Close()

@@ -12,8 +12,8 @@ import (
 	"google.golang.org/grpc/connectivity"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/internal/ctxtime"
 	"github.com/witan-kv/witan/internal/keyrange"
+	"github.com/witan-kv/witan/internal/util/ctxtime"
 )
 
 // progressInterval is how often a watch is asked whether it has caught up. etcd drops the question until it has.

@@ -11,9 +11,9 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/undo"
 	"github.com/witan-kv/witan/openapi/client"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 func must[T any](v T, err error) T {
@@ -24,7 +24,7 @@ func must[T any](v T, err error) T {
 }
 
 func TestApply(t *testing.T) {
-	m := witantest.Start(t, "--groups", "4", "--max-batch-bytes", "4096")
+	m := binaries.Start(t, "--groups", "4", "--max-batch-bytes", "4096")
 	c := must(client.New(client.Config{Endpoints: []string{m.URL}, Timeout: time.Minute}))
 	ctx, quiet := t.Context(), kvclient.ApplyOptions{}
 	changesTo := func(document string) iter.Seq[undo.Step] {
@@ -81,7 +81,7 @@ func TestApply(t *testing.T) {
 
 // A batch may touch 16 MiB, and that includes the values which it replaces or removes.
 func TestApplySplitsALargeReplacement(t *testing.T) {
-	m := witantest.Start(t)
+	m := binaries.Start(t)
 	c := must(client.New(client.Config{Endpoints: []string{m.URL}, Timeout: time.Minute}))
 	tree := func(keys int, value string) *treefile.Tree {
 		var b treefile.Builder

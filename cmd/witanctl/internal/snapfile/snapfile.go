@@ -9,7 +9,7 @@ import (
 	"io"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/internal/localpath"
+	"github.com/witan-kv/witan/internal/util/localpath"
 )
 
 // etcdMagic is in the first page of etcd's database, at etcdMagicAt.

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/witan-kv/witan/internal/agefile"
+	"github.com/witan-kv/witan/internal/util/agefile"
 	"github.com/witan-kv/witan/store/backup"
 )
 

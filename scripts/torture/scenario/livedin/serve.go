@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/util/shell"
 	"github.com/witan-kv/witan/scripts/internal/longarchive"
 	"github.com/witan-kv/witan/scripts/torture/harness"
 )

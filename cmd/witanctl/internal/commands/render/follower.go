@@ -1,0 +1,57 @@
+package render
+
+import (
+	"context"
+	"time"
+
+	"github.com/witan-kv/witan/internal/util/ctxtime"
+)
+
+const (
+	// defaultDelay lets a burst of changes cause one update.
+	defaultDelay = 100 * time.Millisecond
+	// retryInterval is the time between attempts after a failure.
+	retryInterval = 5 * time.Second
+)
+
+// follower repeats the loop of the package comment.
+type follower struct {
+	read     func(context.Context) (*snapshot, error)
+	use      func(context.Context, *snapshot) error
+	warn     func(error)
+	delay    time.Duration // between a change and the read
+	interval time.Duration // use a new snapshot at least this often; 0 for never
+
+	reported string // the last failure, which is not reported again
+}
+
+// run retries every failure, and returns when ctx ends.
+func (f *follower) run(ctx context.Context) {
+	for ctx.Err() == nil {
+		if err := f.round(ctx); err != nil {
+			f.report(ctx, err)
+			ctxtime.Sleep(ctx, retryInterval)
+		}
+		ctxtime.Sleep(ctx, f.delay)
+	}
+}
+
+func (f *follower) round(ctx context.Context) error {
+	s, err := f.read(ctx)
+	if err != nil {
+		return err
+	}
+	if err := f.use(ctx, s); err != nil {
+		f.report(ctx, err)
+		return s.awaitChange(ctx, retryInterval)
+	}
+	f.reported = ""
+	return s.awaitChange(ctx, f.interval)
+}
+
+func (f *follower) report(ctx context.Context, err error) {
+	if ctx.Err() == nil && err.Error() != f.reported {
+		f.reported = err.Error()
+		f.warn(err)
+	}
+}

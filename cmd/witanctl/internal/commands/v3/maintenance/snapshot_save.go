@@ -1,0 +1,134 @@
+package maintenance
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/dustin/go-humanize"
+	"github.com/spf13/cobra"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/snapfile"
+	"github.com/witan-kv/witan/internal/util/durable"
+	"github.com/witan-kv/witan/store/backup"
+)
+
+const (
+	// exitNotSaved is etcdctl's exit code for any failure of save.
+	exitNotSaved = 5
+	// stallTimeout ends a download from a member that has stopped sending.
+	stallTimeout = time.Minute
+)
+
+func saveCommand(app *cli.App) *cobra.Command {
+	var stale bool
+	cmd := &cobra.Command{
+		Use:   "save FILE",
+		Short: "Download a snapshot of the cluster",
+		Long: `Download a snapshot that contains the keys, leases and users of both APIs. FILE
+appears only after the download is complete and its checksum is verified. The
+command also works against etcd, and "witan restore" accepts snapshots from either
+server.
+
+If the member has no quorum, witanctl downloads its local data and prints a
+warning. Because that data may be out of date, it overwrites an existing FILE only
+if you pass --stale.`,
+		Example: "  witanctl snapshot save snapshot.db",
+		PreRunE: cli.V3Args(1, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			app.WaitForServer(cmd)
+			version, err := save(cmd.Context(), app, args[0], stale)
+			if err != nil {
+				return cli.Failf(exitNotSaved, "%w", err)
+			}
+			if version != "" {
+				version = "Server version " + version + "\n"
+			}
+			return app.Printf("Snapshot saved at %s\n%s", args[0], version)
+		},
+	}
+	cmd.Flags().BoolVar(&stale, "stale", false, "overwrite an existing FILE even if the data comes from a member without a quorum")
+	return cmd
+}
+
+func save(ctx context.Context, app *cli.App, file string, stale bool) (version string, _ error) {
+	if err := snapfile.CheckDestination(file); err != nil {
+		return "", err
+	}
+	if stat, err := os.Stat(file); file == "" || err == nil && !stat.Mode().IsRegular() {
+		return "", fmt.Errorf("%q is not a regular file; 'witanctl backup -' writes to a pipe", file)
+	}
+	ctx, stop := cli.UntilHangup(ctx)
+	defer stop()
+	temp, err := durable.CreateIn(filepath.Dir(file))
+	if err != nil {
+		return "", err
+	}
+	defer temp.Discard()
+	err = app.DoV3(ctx, func(ctx context.Context, c *clientv3.Client) (err error) {
+		version, err = download(ctx, app, c, temp, func() error { return checkStale(file, stale) })
+		return err
+	})
+	if err != nil {
+		return "", err
+	}
+	return version, temp.Commit(file)
+}
+
+// checkStale returns an error unless the copy of a member without a quorum may be saved as file.
+func checkStale(file string, allowed bool) error {
+	if _, err := os.Stat(file); err == nil && !allowed {
+		return fmt.Errorf("%s exists and is kept, because it may be newer than a copy without a quorum; name another file, or add --stale to replace it", file)
+	}
+	return nil
+}
+
+// download copies a snapshot to out. Its last message is the SHA-256 of all the others. It fails with
+// the error of onStale if the member had no quorum.
+func download(ctx context.Context, app *cli.App, c *clientv3.Client, out io.Writer, onStale func() error) (version string, _ error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	stream, err := pb.NewMaintenanceClient(c.ActiveConnection()).Snapshot(ctx, &pb.SnapshotRequest{})
+	if err != nil {
+		return "", err
+	}
+	progress := app.Progress()
+	defer progress.Clear()
+	hash, size := sha256.New(), uint64(0)
+	var last []byte
+	for {
+		stalled := time.AfterFunc(stallTimeout, cancel)
+		chunk, err := stream.Recv()
+		switch timely := stalled.Stop(); {
+		case errors.Is(err, io.EOF) && bytes.Equal(hash.Sum(nil), last):
+			if header, _ := stream.Header(); len(header.Get(backup.NoQuorumHeader)) > 0 {
+				progress.Clear()
+				app.Warnf("Warning: %s.", backup.NoQuorumWarning)
+				return version, onStale()
+			}
+			return version, nil
+		case errors.Is(err, io.EOF):
+			return "", errors.New("the snapshot does not have the checksum that the member sent")
+		case !timely:
+			return "", errors.New("the member has stopped sending; try another")
+		case err != nil:
+			return "", err
+		}
+		if _, err := out.Write(chunk.Blob); err != nil {
+			return "", err
+		}
+		hash.Write(last)
+		last, size, version = chunk.Blob, size+uint64(len(chunk.Blob)), cmp.Or(version, chunk.Version)
+		progress.Updatef("%s", humanize.Bytes(size))
+	}
+}

@@ -1,0 +1,184 @@
+//go:build e2e
+
+package releasetest
+
+import (
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/witan-kv/witan/internal/testutil/binaries"
+)
+
+// The tests in this file take the last release's scripts and their harness from git's history, and run them with this
+// build's programs. So no later edit of a script or a helper can hide a break.
+
+// becomeWitanctl is added to the harness of witanctl's scripts, whose test binary would play witanctl itself.
+const becomeWitanctl = `package main
+import ("os"; "strings"; "syscall")
+func init() {
+	if !strings.HasSuffix(os.Args[0], ".test") {
+		panic(syscall.Exec(%q, os.Args, os.Environ()))
+	}
+}
+`
+
+// withoutScripts matches tests of that harness that run no script. They are slow, or they need the name server that only
+// the test binary has.
+const withoutScripts = "^Test(Session|Smoke|E2ELoad.*|E2EDoctor.*|E2EHealth.*|CertificateName.*)$"
+
+var failedLine = regexp.MustCompile(`FAIL: (testdata/\S+):(\d+): (.*)`)
+
+// bareInstances are the v3 instances to which a release's scripts apply the upgrade step of bareAddress. Rows of
+// differences would not do, because a script that lacks its instance waits for it in vain, line after line.
+var bareInstances = []struct{ release, file, key, address string }{
+	{"c31cfb14", "testdata/unprotected.txtar", "/services/web/anonymous", "b:2"},
+	{"c31cfb14", "testdata/unprotected.txtar", "/services/db/a", "db:1"},
+	{"c31cfb14", "testdata/unprotectedv2.txtar", "/services/web/b", "b:2"},
+	{"c31cfb14", "testdata/v3trees/services.txtar", "/services/both/a", "a:1"},
+	{"c31cfb14", "testdata/v3trees/services.txtar", "/services/three/a", "a:1"},
+}
+
+func takeUpgradeSteps(t *testing.T, r release, dir string) {
+	t.Helper()
+	for _, in := range bareInstances {
+		if in.release != r.commit {
+			continue
+		}
+		file, put := filepath.Join(dir, in.file), "put "+in.key+" "
+		script, err := os.ReadFile(file)
+		must(t, err)
+		before, after, found := strings.Cut(string(script), put+in.address+"\n")
+		if !found {
+			t.Fatalf("%s does not put %s", in.file, in.key)
+		}
+		save(t, file, fmt.Sprintf("%s%s'{\"address\":%q}'\n%s", before, put, in.address, after))
+	}
+}
+
+func TestE2EReleasedScripts(t *testing.T) {
+	t.Parallel()
+	r, source := checkOutLastRelease(t)
+	dir := filepath.Join(source, "cmd", "witanctl")
+	alone := filepath.Join(t.TempDir(), "witanctl") // the scripts expect no witan beside it
+	run(t, "cp", binaries.Binary(t, "witanctl"), alone)
+	save(t, filepath.Join(dir, "become_test.go"), fmt.Sprintf(becomeWitanctl, alone))
+	takeUpgradeSteps(t, r, dir)
+	// A script must go on after an accepted difference.
+	harness, err := os.ReadFile(filepath.Join(dir, "script_test.go"))
+	must(t, err)
+	before, after, found := strings.Cut(string(harness), "testscript.Params{")
+	if !found {
+		t.Fatal("script_test.go makes no testscript.Params")
+	}
+	save(t, filepath.Join(dir, "script_test.go"), before+"testscript.Params{ContinueOnError: true,"+after)
+
+	unseen := slices.DeleteFunc(slices.Clone(differences), func(d difference) bool {
+		return d.release != r.commit || filepath.Ext(d.file) != ".txtar"
+	})
+	ran := map[string]int{}
+	for name, test := range goTest(t, dir, "-skip", withoutScripts) {
+		ran[filepath.Base(name)+".txtar"]++
+		failures := failedLine.FindAllStringSubmatch(test.output, -1)
+		accepted := len(failures) > 0
+		for _, f := range failures {
+			i := slices.IndexFunc(unseen, func(d difference) bool {
+				return d.file == f[1] && strconv.Itoa(d.line) == f[2] && strings.Contains(f[3], d.now)
+			})
+			if i < 0 {
+				accepted = false
+				t.Errorf("%s's %s:%s: %s", r.name, f[1], f[2], f[3])
+			} else {
+				unseen = slices.Delete(unseen, i, i+1)
+			}
+		}
+		if !accepted {
+			test.expectPass(t, name)
+		}
+	}
+	for _, d := range unseen {
+		t.Errorf("%s:%d no longer fails with %q; delete its row", d.file, d.line, d.now)
+	}
+	must(t, filepath.WalkDir(filepath.Join(dir, "testdata"), func(path string, _ fs.DirEntry, err error) error {
+		name := filepath.Base(path)
+		if ran[name]--; filepath.Ext(name) == ".txtar" && ran[name] < 0 && os.Getenv("CI") != "" {
+			t.Errorf("a script named %s did not run", name)
+		}
+		return err
+	}))
+}
+
+func TestE2EReleasedExamples(t *testing.T) {
+	t.Parallel()
+	_, source := checkOutLastRelease(t)
+	for name, test := range goTest(t, filepath.Join(source, "scripts", "examples"), "-run", "^TestE2EExamples$") {
+		test.expectPass(t, name)
+	}
+}
+
+// checkOutLastRelease returns a directory with all files of that release.
+func checkOutLastRelease(t *testing.T) (r release, dir string) {
+	t.Helper()
+	r, dir = lastRelease(t), t.TempDir()
+	run(t, "bash", "-o", "pipefail", "-c", `git -C ../../.. archive "$1" | tar -x -C "$2"`, "bash", r.commit, dir)
+	return r, dir
+}
+
+// outcome is the result of one of a release's tests.
+type outcome struct {
+	action string // the last of go test -json: pass, fail or skip, unless the test never ended
+	output string
+}
+
+func (o outcome) expectPass(t *testing.T, name string) {
+	t.Helper()
+	switch o.action {
+	case "pass":
+		t.Log(name, "passes")
+	case "skip":
+		t.Log(o.output)
+	default:
+		t.Errorf("%s:\n%s", name, o.output)
+	}
+}
+
+// goTest runs the tests in dir with this build's programs, and returns them by name. A test that has failed with one
+// of its subtests is left out.
+func goTest(t *testing.T, dir string, args ...string) map[string]outcome {
+	t.Helper()
+	binaries.Binary(t, "witanctl") // it is built beside witan
+	cmd := exec.CommandContext(t.Context(), "go", append([]string{"test", "-json", "-tags", "e2e", "-vet=off", "-parallel", "4"}, args...)...)
+	cmd.Dir = dir
+	// The guest's permissions are the upgrade step for programs that rely on them.
+	cmd.Env = append(cmd.Environ(), "WITANTEST_BIN="+filepath.Dir(binaries.Binary(t, "witan")), "WITAN_AUTH_GUEST=all")
+	out, err := cmd.CombinedOutput()
+	tests, failed := map[string]outcome{}, []string(nil)
+	for line := range strings.Lines(string(out)) {
+		var event struct{ Action, Test, Output string }
+		if json.Unmarshal([]byte(line), &event) != nil || event.Test == "" {
+			continue
+		}
+		test := tests[event.Test]
+		if test.output += event.Output; event.Action != "output" {
+			test.action = event.Action
+		}
+		if tests[event.Test] = test; event.Action == "fail" {
+			failed = append(failed, event.Test)
+		}
+	}
+	if len(tests) == 0 || err != nil && len(failed) == 0 {
+		t.Fatalf("go test in %s: %v\n%s", dir, err, out)
+	}
+	for _, name := range failed {
+		delete(tests, filepath.Dir(name))
+	}
+	return tests
+}

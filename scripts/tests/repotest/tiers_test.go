@@ -1,0 +1,37 @@
+package repotest
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"testing"
+)
+
+func TestPartsAreSummedUp(t *testing.T) {
+	dir := t.TempDir()
+	script, err := filepath.Abs("../../parts.sh")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const makefile = "good:\n\t@true\nbad:\n\t@false\nunable:\n\t@echo 'x_test.go:1: SKIPPED: it needs root'\n"
+	if err := os.WriteFile(filepath.Join(dir, "Makefile"), []byte(makefile), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		ci, first, line string
+		fails           bool
+	}{
+		{"", "bad", `bad +failed +\d+:\d\d`, true},
+		{"", "unknown", `unknown +failed +\d+:\d\d`, true},
+		{"", "unable", `unable +skipped +\d+:\d\d  it needs root`, false},
+		{"true", "unable", `unable +failed +\d+:\d\d  it needs root`, true},
+	} {
+		cmd := exec.CommandContext(t.Context(), script, c.first, "good")
+		cmd.Dir, cmd.Env = dir, []string{"PATH=" + os.Getenv("PATH"), "CI=" + c.ci}
+		out, err := cmd.CombinedOutput()
+		if (err != nil) != c.fails || !regexp.MustCompile(`\n\n`+c.line+`\ngood +passed +\d+:\d\d\n$`).Match(out) {
+			t.Errorf("CI=%s parts.sh %s good: %v\n%s", c.ci, c.first, err, out)
+		}
+	}
+}
