@@ -6,6 +6,7 @@ import (
 	"go/parser"
 	"go/token"
 	"io"
+	"io/fs"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -34,6 +35,7 @@ const (
 	badger     = "github.com/dgraph-io/badger/..."
 	dragonboat = "github.com/lni/dragonboat/..."
 	chi        = "github.com/go-chi/chi/..."
+	utilities  = "internal/util/..."
 	noClock    = "the same log must give the same state on every member, at any time"
 )
 
@@ -48,6 +50,7 @@ var bans = []struct{ pkgs, except, libraries, reason string }{
 	{"cmd/witanctl/internal/commands/v2/...", "", module + "cmd/witanctl/internal/commands/v3/... go.etcd.io/...", "what serves both APIs stands outside v2 and v3"},
 	{"cmd/witanctl/internal/commands/v3/...", "", module + "cmd/witanctl/internal/commands/v2/...", "what serves both APIs stands outside v2 and v3"},
 	{"internal/...", "", module + "cmd/... " + module + "httpapi/... " + module + "cluster/... " + module + "watch/... " + module + "store/... " + module + "openapi/...", "every layer may use it, so it uses no layer"},
+	{"httpapi/internal/auth/... httpapi/internal/transport/...", "", module + "httpapi/internal/api/...", "the APIs use them, and never the reverse"},
 	{"...", "route", chi, "routes stand in one table"},
 	{"cluster/...", "peer discovery", "net/http", "in cluster only the peer port and discovery speak HTTP"},
 	{"cluster/internal/raftfilter", "", "net os io context", "it has no connections, and never waits"},
@@ -79,6 +82,8 @@ func TestImportsFollowLayers(t *testing.T) {
 			case !ok:
 			case layerOf(own) < layerOf(path):
 				t.Errorf("%s must not import %s, which is in a higher layer", path, own)
+			case matches(utilities, path) && !matches(utilities, own):
+				t.Errorf("%s must not import %s: a utility knows nothing of witan", path, own)
 			case isClient && isServer(own):
 				t.Errorf("%s must not import %s: it sees the server from outside", path, own)
 			}
@@ -101,6 +106,44 @@ func TestImportsOfLibraries(t *testing.T) {
 				if matches(ban.pkgs, path) && !matches(ban.except, path) && matches(ban.libraries, imported) {
 					t.Errorf("%s must not import %s: %s", path, imported, ban.reason)
 				}
+			}
+		}
+	}
+}
+
+// A ban would stop applying in silence if the package that it names were moved.
+func TestBansNameExistingPackages(t *testing.T) {
+	var own, imported []string
+	for _, p := range packages(t) {
+		own = append(own, strings.TrimPrefix(p.ImportPath, module))
+		imported = slices.Concat(imported, []string{p.ImportPath}, p.Imports, p.TestImports, p.XTestImports)
+	}
+	check := func(patterns string, paths []string) {
+		for _, pattern := range strings.Fields(patterns) {
+			if !slices.ContainsFunc(paths, func(path string) bool { return matches(pattern, path) }) {
+				t.Errorf("%s matches no package", pattern)
+			}
+		}
+	}
+	check(utilities, own)
+	for _, ban := range bans {
+		check(ban.pkgs, own)
+		check(ban.except, own)
+		check(ban.libraries, imported)
+	}
+}
+
+// TestGroupingFoldersHaveNoCode covers the folders whose only job is to name a kind of package.
+func TestGroupingFoldersHaveNoCode(t *testing.T) {
+	for _, folder := range strings.Fields(`cmd/witanctl/internal/commands httpapi/internal/api httpapi/internal/auth
+		httpapi/internal/transport internal/util internal/testutil scripts/tests scripts/gen`) {
+		entries, err := fs.ReadDir(repo, folder)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, entry := range entries {
+			if !entry.IsDir() {
+				t.Errorf("%s/%s belongs in a package below that folder", folder, entry.Name())
 			}
 		}
 	}
