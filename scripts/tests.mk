@@ -163,13 +163,14 @@ kubernetes: build manifests controlplane $(LINT) ## run Kubernetes' storage test
 controlplane: build bin/test/apiserver bin/test/etcd-3.7 bin/test/etcdutl-3.7 ## run only the API server, through a kill, restarts and an export into etcd
 	$(V3TEST) go test -count=1 -vet=off -timeout 15m ./controlplane $(ARGS)
 
-# The linter has to compile Kubernetes and the compiler of protocols for two packages, so it skips each if it is as in the last release.
+# The linter has to compile Kubernetes and the compiler of protocols for two packages, so it skips each if it is as in LINTED.
 # The API server gets only the linters that need no types, which compile nothing. make kubernetes runs the others.
+LINTED := 7f83dffa
 .PHONY: lint-modules
 lint-modules: $(LINT) ## run golangci-lint on the modules scripts/tests/v3test and scripts/gen/protogen
-	$(V3TEST) $(REUSE_MEMORY) $(TMP_IN_MEMORY) $(CURDIR)/$(LINT) run . $$(printf './%s...\n' */ | grep -v apiserver | if git diff --quiet $(RELEASE) -- kubernetes; then grep -v kubernetes; else cat; fi)
+	$(V3TEST) $(REUSE_MEMORY) $(TMP_IN_MEMORY) $(CURDIR)/$(LINT) run . $$(printf './%s...\n' */ | grep -v apiserver | if git diff --quiet $(LINTED) -- kubernetes; then grep -v kubernetes; else cat; fi)
 	$(V3TEST) $(REUSE_MEMORY) $(TMP_IN_MEMORY) $(CURDIR)/$(LINT) run --fast-only ./apiserver
-	cd scripts/gen/protogen && { git diff --quiet $(RELEASE) -- . || $(TEST_ENV) $(CURDIR)/$(LINT) run; }
+	cd scripts/gen/protogen && { git diff --quiet $(LINTED) -- . || $(TEST_ENV) $(CURDIR)/$(LINT) run; }
 
 .PHONY: torture
 torture: build bin/torture bin/witan-torture ## a quick round of clusters under load and faults
