@@ -49,7 +49,7 @@ func (n *Node) LocalFlatAuth() (t *v3auth.Table, current bool) {
 }
 
 // ChangeAuth changes v2's users or roles and returns the table before and after. Once it has returned
-// without an error, no member authorizes from an older table. A rejection is an *auth.Error.
+// without an error, no member authorizes from an older table. A rejection is a *v2auth.Error.
 func (n *Node) ChangeAuth(ctx context.Context, cmd *v2auth.Command) (before, after *v2auth.Table, err error) {
 	return n.ChangeAuthIf(ctx, cmd, nil)
 }

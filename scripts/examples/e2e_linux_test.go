@@ -37,7 +37,7 @@ func testExample(t *testing.T, bin, name string, args ...string) {
 	output, exitCode := runScript(t, bin, append([]string{"./" + name + ".sh"}, args...)...)
 	switch {
 	case exitCode != 0 && os.Getenv("CI") == "" && strings.Contains(output, "FAILED: install with"):
-		t.Skip("SKIPPED:", output) // as witantest.Program does
+		t.Skip("SKIPPED:", output) // as binaries.Program does
 	case exitCode != 0 || !strings.Contains(output, name+": passed in"):
 		t.Fatalf("exit code %d:\n%s", exitCode, output)
 	}

@@ -32,7 +32,7 @@ type change struct {
 
 // Change applies cmd to v2's table and returns that table before and after. allow may be nil, and
 // otherwise must agree; neither API's table changes between that and the command. Once Change
-// has returned without an error, no member authorizes from an older table. A rejection is an *auth.Error.
+// has returned without an error, no member authorizes from an older table. A rejection is a *v2auth.Error.
 func (l *Lease) Change(ctx context.Context, cmd *v2auth.Command, allow func() error) (before, after *v2auth.Table, err error) {
 	from, to, err := l.change(ctx, change{
 		try: func(t *membership.AuthTables) (err error) {

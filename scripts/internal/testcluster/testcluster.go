@@ -101,7 +101,7 @@ func New(t *testing.T, config procs.Config) *procs.Cluster {
 	return cluster
 }
 
-// Binary returns the path of a server: witan's from witantest.Binary, and any other in bin/test, where make puts it.
+// Binary returns the path of a server: witan's from binaries.Binary, and any other in bin/test, where make puts it.
 func Binary(t *testing.T, kind procs.Kind) string {
 	if kind == procs.Witan {
 		return binaries.Binary(t, "witan")

@@ -77,7 +77,7 @@ func (s *Server) commitInV3(r *http.Request, cmd *v2auth.Command) (before, after
 	return change.Before, change.After, nil
 }
 
-// rejectionOfV3 returns a rejection by v3's table as an *auth.Error, and any other error as it is.
+// rejectionOfV3 returns a rejection by v3's table as a *v2auth.Error, and any other error as it is.
 func rejectionOfV3(err error) error {
 	s := status.Convert(err)
 	if kind, ok := map[codes.Code]v2auth.Kind{codes.InvalidArgument: v2auth.Invalid, codes.FailedPrecondition: v2auth.Conflict}[s.Code()]; ok {

@@ -27,7 +27,7 @@ type Backend interface {
 	// LocalAuth returns this member's table of v2 without blocking, and whether it is known to be current.
 	LocalAuth() (t *v2auth.Table, current bool)
 	// ChangeAuthIf changes v2's table on all members, if allow accepts the very tables, of both APIs, that the
-	// change meets. A rejection is an *auth.Error.
+	// change meets. A rejection is a *v2auth.Error.
 	ChangeAuthIf(ctx context.Context, cmd *v2auth.Command, allow func() error) (before, after *v2auth.Table, err error)
 
 	// Members returns the desired membership, by ascending id. A member is listed from the moment
