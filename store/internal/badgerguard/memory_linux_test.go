@@ -27,7 +27,7 @@ func TestPagesAreReleased(t *testing.T) {
 	t.Parallel()
 	d := openForValues(t, t.TempDir(), Options{})
 	defer d.mustClose()
-	const values = (keptValueLogs + 2) * testLogSize / 60_000
+	const values = (releaseLogs + 2) * testLogSize / 60_000
 	for n := range values {
 		d.set(numbered(n), large("v"))
 	}
@@ -49,6 +49,21 @@ func TestPagesAreReleased(t *testing.T) {
 	d.resting.Store(true)
 	expect("with few writes", recordEvery, true)
 	must(t, d.VerifyValues())
+}
+
+// The first logs of a database must not stay mapped until as many again have been written.
+func TestFirstLogsAreReleased(t *testing.T) {
+	t.Parallel()
+	d := openForValues(t, t.TempDir(), Options{})
+	defer d.mustClose()
+	for n := 0; d.activeValueLog() < releaseLogs; n++ {
+		d.set(numbered(n), large("v"))
+	}
+	before := residentKB(t, d.dir)
+	must(t, d.Poll())
+	if after := residentKB(t, d.dir); after > before/2 {
+		t.Errorf("%d kB of %d are still resident", after, before)
+	}
 }
 
 func TestPagesOfTablesAreReleased(t *testing.T) {

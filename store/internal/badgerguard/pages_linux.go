@@ -9,8 +9,8 @@ import (
 // resident memory of the process. A store that is read once would seem to need as much memory as disk.
 
 const (
-	keptValueLogs = 4   // a database with no more logs keeps its pages
-	leastFaults   = 256 // page faults of the process that make it worth looking
+	keptValueLogs = releaseLogs - 1 // a database with no more logs keeps its pages
+	leastFaults   = 256             // page faults of the process that make it worth looking
 )
 
 // releasePagesLocked takes the pages of the complete value logs out of the process. They stay in the
