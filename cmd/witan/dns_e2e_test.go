@@ -15,7 +15,7 @@ import (
 func TestE2EDNSWithoutQuorum(t *testing.T) {
 	t.Parallel()
 	settings, dirs := membersNamed(t, "a", "b", "c"), []string{t.TempDir(), t.TempDir(), t.TempDir()}
-	members := startMembers(t, settings, dirs, dnsFlags...)
+	members := startMembers(t, settings, dirs, append(dnsFlags, "--auth-guest=all")...) // DNS and the writes have no user
 	cluster := settings[0][slices.Index(settings[0], "--initial-cluster")+1]
 	gateway := startProcess(t, t.TempDir(), append(dnsFlags, "--proxy=on", "--initial-cluster", cluster)...)
 	strict := startProcess(t, t.TempDir(), append(dnsFlags, "--proxy=on", "--initial-cluster", cluster, "--dns-max-stale", "3s")...)
