@@ -50,6 +50,7 @@ func (c *Cluster) addGateway() error {
 		return append([]string{"--proxy=on", "--data-dir", m.DataDir, "--listen-client-urls", m.Client, "--initial-cluster", c.Initial()}, config.Extra...)
 	}
 	c.Gateway = &Member{Name: "gateway", Client: url, DataDir: files + ".data", Log: files + ".log", config: &config}
+	c.Gateway.runsOther = config.Upgrade
 	return err
 }
 
@@ -65,6 +66,7 @@ func (c *Cluster) processes() []*Member {
 // sets its Initial and State.
 func (c *Cluster) Add() (*Member, error) {
 	m := &Member{ID: c.added, Name: fmt.Sprintf("m%d", c.added), State: "new", config: &c.config}
+	m.runsOther = c.config.startsOnOther(m.ID)
 	m.DataDir = filepath.Join(c.config.Dir, m.Name+".data")
 	if m.ID < len(c.config.DataDirs) {
 		m.DataDir = c.config.DataDirs[m.ID]

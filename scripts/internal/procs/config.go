@@ -22,7 +22,7 @@ const (
 type Config struct {
 	Kind          Kind
 	Binary        string
-	OtherBinary   string // if set, the members with an odd ID run this binary
+	OtherBinary   string // if set, the members with an odd ID run this binary; but see Upgrade
 	Members       int
 	Groups        int        // key groups; etcd has one
 	Dir           string     // logs, and the data unless DataDirs is given
@@ -35,14 +35,27 @@ type Config struct {
 	FlushOften    bool       // see testseam.FlushOften; it needs a binary with a Seam
 	Token         string     // sent with the requests of v3.go; see Cluster.SetToken
 
+	// Upgrade makes all initial members and the gateway run OtherBinary, each until Member.Upgrade.
+	Upgrade bool
+	// MaxClusterVersion, unless it is 0, keeps the cluster at this version.
+	MaxClusterVersion int
+
 	// FlagsOf, if not nil, returns more flags for one member.
 	FlagsOf func(*Member) []string
 	// Args, if not nil, returns the whole command line of a server that is neither witan nor etcd.
 	Args func(*Member) []string
 }
 
+// startsOnOther reports whether the member with this ID runs OtherBinary at first.
+func (c *Config) startsOnOther(id int) bool {
+	if c.Upgrade {
+		return id < c.Members
+	}
+	return c.OtherBinary != "" && id%2 == 1
+}
+
 func (c *Config) binary(m *Member) string {
-	if c.OtherBinary != "" && m.ID%2 == 1 {
+	if m.runsOther {
 		return c.OtherBinary
 	}
 	return c.Binary

@@ -30,7 +30,8 @@ type Member struct {
 	State   string   // --initial-cluster-state of the next start
 	Flags   []string // more flags for this member
 
-	config *Config
+	config    *Config
+	runsOther bool // the next start runs Config.OtherBinary
 
 	process        *launch.Process
 	exitExpected   bool   // the running process was told to exit
@@ -57,8 +58,8 @@ func (m *Member) Start() error {
 	cmd := exec.Command(m.config.binary(m), m.config.args(m)...)             //nolint:gosec // the binary is what the caller asked to test
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: runtime.GOOS == "linux"} // elsewhere Ctrl-C must reach it, or it would stay
 	cmd.Env = cleanEnvironment(os.Environ())
-	if m.config.OtherBinary != "" { // or the removal of the last older member would lock its release out
-		cmd.Env = append(cmd.Env, "WITAN_MAX_CLUSTER_VERSION=1")
+	if limit := m.config.MaxClusterVersion; limit != 0 {
+		cmd.Env = append(cmd.Env, fmt.Sprint("WITAN_MAX_CLUSTER_VERSION=", limit))
 	}
 	if m.config.FlushOften {
 		cmd.Env = append(cmd.Env, "TORTURE_FLUSH_OFTEN=1")

@@ -52,13 +52,8 @@ func injectReplace(ctx context.Context, nem *Nemesis) (healFunc, error) {
 	if err := m.Kill(); err != nil {
 		return nil, err
 	}
-	if err := m.Wipe(); err != nil {
-		return nil, err
-	}
 	nem.recovering = m
-	m.Initial = nem.Cluster.Initial()
-	harness.AllowSelfReplace(m)
-	if err := m.Start(); err != nil {
+	if err := RestartEmpty(nem.Run, m); err != nil {
 		return nil, err
 	}
 	return func(ctx context.Context) error {
@@ -135,6 +130,10 @@ func RestartEmpty(run *harness.Run, m *procs.Member) error {
 	run.Logf("%s starts over with an empty disk", m.Name)
 	if err := m.Wipe(); err != nil {
 		return err
+	}
+	if isLastOldMember(run.Cluster, m) { // the cluster version can rise before m has joined again
+		run.Logf("upgrade %s", m.Name)
+		m.Upgrade()
 	}
 	m.Initial = run.Cluster.Initial()
 	harness.AllowSelfReplace(m)

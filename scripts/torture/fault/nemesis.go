@@ -63,6 +63,9 @@ type Nemesis struct {
 	network *Network
 	// quiesced, if not nil, is called whenever all faults are healed and the cluster accepts writes.
 	quiesced func(context.Context)
+
+	// The next step of a rolling upgrade is due at nextUpgrade, and the one after it upgradeInterval later.
+	nextUpgrade, upgradeInterval time.Duration
 }
 
 type activeFault struct {
@@ -133,7 +136,8 @@ func (nem *Nemesis) selectKinds(c *procs.Config) error {
 }
 
 // Inject injects faults for the configured duration and heals them all. It then checks that the
-// members have not leaked resources. A workload must be running.
+// members have not leaked resources. A workload must be running. With procs.Config.Upgrade, it performs
+// a rolling upgrade meanwhile.
 func (nem *Nemesis) Inject(ctx context.Context) error {
 	if err := harness.Sleep(ctx, warmUp); err != nil {
 		return err
@@ -146,12 +150,16 @@ func (nem *Nemesis) Inject(ctx context.Context) error {
 	for _, u := range start {
 		nem.baseDescriptors = min(nem.baseDescriptors, u.Descriptors)
 	}
+	nem.planUpgrades()
 	end := nem.Now() + nem.opt.Duration
 	err = nem.injectUntil(ctx, end)
 	for err == nil && nem.injected < nem.neededFaults(nem.opt.Duration) && nem.Now() < nem.Allow(end) { // a busy machine heals slowly
 		err = nem.injectUntil(ctx, nem.Now()+nem.opt.Duration/4)
 	}
 	if err != nil {
+		return err
+	}
+	if err := nem.finishUpgrade(ctx); err != nil {
 		return err
 	}
 	nem.checkEnoughFaults(nem.opt.Duration)
@@ -198,6 +206,9 @@ func (nem *Nemesis) injectUntil(ctx context.Context, end time.Duration) error {
 	next := nem.Now() + nem.opt.Interval
 	for nem.Now() < end {
 		if err := nem.healDue(ctx, nem.Now()); err != nil {
+			return err
+		}
+		if err := nem.upgradeIfDue(); err != nil {
 			return err
 		}
 		now := nem.Now()

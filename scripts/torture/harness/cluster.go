@@ -31,6 +31,9 @@ func (r *Run) prepare(c procs.Config) error {
 
 // Boot starts a new cluster and waits until every member serves.
 func (r *Run) Boot(ctx context.Context, c procs.Config) error {
+	if err := r.limitClusterVersion(ctx, &c); err != nil {
+		return err
+	}
 	if err := r.prepare(c); err != nil {
 		return err
 	}

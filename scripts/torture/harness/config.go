@@ -17,7 +17,7 @@ type Config struct {
 	Uses    bool // so are the routes of locks, elections, barriers, queues and topics, by scenarios that have them
 
 	Binary      string // path of the server
-	OtherBinary string // if set, every second member (m1, m3, ...) runs this server instead
+	OtherBinary string // if set, every second member (m1, m3, ...) runs this server instead, or in an upgrade all at first
 
 	SnapshotCount int      // 0 is the server's default
 	ServerFlags   []string // extra flags for every member

@@ -50,9 +50,12 @@ func (s *nemesis) flags(f *flag.FlagSet) {
 }
 
 func (s *nemesis) execute(ctx context.Context, run *harness.Run) error {
+	return s.executeOn(ctx, run, run.Config.Cluster())
+}
+
+func (s *nemesis) executeOn(ctx context.Context, run *harness.Run, c procs.Config) error {
 	clients := workload.NewDriver(run)
 	clients.Mutations, clients.V3.Drift = s.clientMutations, fault.ClockDrift
-	c := run.Config.Cluster()
 	nem, err := fault.NewNemesis(clients, s.NemesisOptions, &c)
 	if err != nil {
 		return err

@@ -46,18 +46,18 @@ func (c *common) commonFlags(f *flag.FlagSet) {
 	f.IntVar(&c.Groups, "groups", c.Groups, "key groups (witan)")
 	f.StringVar((*string)(&c.Kind), "kind", string(procs.Witan), "witan or etcd")
 	f.StringVar(&c.binaryFlag, "binary", "", "server to run (default bin/witan, bin/witan-torture if the scenario can use it, or etcd)")
-	f.StringVar(&c.OtherBinary, "other-binary", "", "server that every second member runs instead, for a cluster of mixed versions")
+	f.StringVar(&c.OtherBinary, "other-binary", "", "server that every second member runs instead, for a cluster of mixed versions; rolling-upgrade starts all on it")
 	f.IntVar(&c.SnapshotCount, "snapshot-count", c.SnapshotCount, "passed to the server unless 0")
 	f.Func("server-flag", "passed to the server; may be repeated", func(s string) error {
 		c.ServerFlags = append(c.ServerFlags, s)
 		return nil
 	})
-	f.BoolFunc("v3", "test the v3 API too (default true for witan, unless --other-binary is given)", func(s string) error {
+	f.BoolFunc("v3", "test the v3 API too (default true for witan)", func(s string) error {
 		on, err := strconv.ParseBool(s)
 		c.v3Flag = &on
 		return err
 	})
-	f.BoolVar(&c.Uses, "uses", true, "nemesis and soak: test the routes of locks, queues and topics too (witan, unless --other-binary is given)")
+	f.BoolVar(&c.Uses, "uses", true, "nemesis, rolling-upgrade and soak: test the routes of locks, queues and topics too (witan)")
 	f.DurationVar(&c.Slack, "slack", c.Slack, "more time for the cluster to start, heal and converge, on a busy machine")
 	f.BoolVar(&c.Keep, "keep", true, "keep data, logs and the history if the run fails")
 }
@@ -78,10 +78,10 @@ func (c *common) resolve() error {
 	default:
 		errs = append(errs, fmt.Errorf("--kind is %q, not witan or etcd", c.Kind))
 	}
-	if c.V3 = c.Kind == procs.Witan && c.OtherBinary == ""; c.v3Flag != nil {
+	if c.V3 = c.Kind == procs.Witan; c.v3Flag != nil {
 		c.V3 = *c.v3Flag
 	}
-	c.Uses = c.Uses && c.Kind == procs.Witan && c.OtherBinary == ""
+	c.Uses = c.Uses && c.Kind == procs.Witan
 	if c.draws {
 		c.resolveShape()
 	}
@@ -102,8 +102,8 @@ func (c *common) resolve() error {
 	return errors.Join(errs...)
 }
 
-// resolveShape lets the seed choose the cluster. --members asks for equal voters instead. So does a run without
-// witan's v3 API, through which learners and users are added.
+// resolveShape lets the seed choose the cluster. --members asks for equal voters instead. So does a run of mixed
+// versions, and one without witan's v3 API, through which learners and users are added.
 func (c *common) resolveShape() {
 	switch {
 	case c.Members != 0 || c.Kind != procs.Witan || c.OtherBinary != "" || !c.V3:

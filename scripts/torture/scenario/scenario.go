@@ -34,7 +34,7 @@ func All() []Scenario {
 		newKill(), newFailover(), newTTL(), newLeases(), newSlow(), newRollingRestart(), newLocks(), newDeadWaiters(), newRootWatch(), newLitmus(),
 		newMembership(), newCoordinatorKill(), newDiskLoss(), newLeaderRemoval(), newReportedChange(),
 		newPowerCut(), newFsyncError(), newDiskFull(), newCompactionDiskFull(), newSmallDisk(), newBitRot(),
-		newPartition(), newNemesis(), newSoak(), newDrills(), newLivedIn(),
+		newPartition(), newNemesis(), newRollingUpgrade(), newSoak(), newDrills(), newLivedIn(),
 		newQuick(), newLong(), newMustFind(),
 	}
 }

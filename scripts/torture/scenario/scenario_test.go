@@ -36,5 +36,8 @@ func TestPartsInheritFromTheSuite(t *testing.T) {
 		if c.Seed != 7+uint64(i) || c.Binary != "/bin/sh" || mixed != (c.Members > 1) {
 			t.Errorf("part %d has %+v", i, c.Config)
 		}
+		if !c.V3 || !c.Uses {
+			t.Errorf("part %d leaves out a workload: %+v", i, c.Config)
+		}
 	}
 }
