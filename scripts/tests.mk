@@ -179,6 +179,8 @@ torture: build bin/torture bin/witan-torture ## a quick round of clusters under 
 torture-lived-in: ARGS = --duration 2m
 torture-long: ARGS = --duration 0
 torture-drills: bin/test/etcd-3.7 bin/test/etcdutl-3.7
+torture-rolling-upgrade: override ARGS := --other-binary bin/witan-$(RELEASE) $(ARGS)
+torture-rolling-upgrade: bin/witan-$(RELEASE)
 torture-%: build bin/torture bin/witan-torture
 	@bin/torture list | grep '^$* SKIPPED' || bin/torture $* $(ARGS)
 
