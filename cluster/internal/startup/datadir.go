@@ -113,12 +113,14 @@ func (s *starter) logWayBack() {
 	if isFounding(s.id) || required >= formats.Cluster {
 		return
 	}
-	release, held := formats.OldestRelease(required), s.cfg.OfferedVersion <= required
+	held := s.cfg.OfferedVersion <= required
 	log := s.cfg.Log.With().Int("version", required).Int("supported", formats.Cluster).Bool("held", held).Logger()
 	if held {
-		log.Info().Msgf("this member can go back to release %s until all members support a newer cluster version; --max-cluster-version keeps that way open", release)
+		log.Info().Msgf("this member can go back as far as release %s until all members support a newer cluster version; --max-cluster-version keeps that way open",
+			formats.OldestRelease(required))
 		return
 	}
 	log.Warn().Str("help", "to keep it open, start at least one member with "+upgrade.HoldSetting(required)).
-		Msgf("the way back to release %s closes for good as soon as all members support a newer cluster version; on the last or only member, that is in this start", release)
+		Msgf("the way back to releases before %s closes for good as soon as all members support a newer cluster version; on the last or only member, that is in this start",
+			formats.OldestRelease(formats.Cluster))
 }

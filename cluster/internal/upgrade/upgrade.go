@@ -167,8 +167,8 @@ func (u *Upgrader) promise(version int) error {
 		log.Debug().Msg("all members support a newer cluster version; from now on earlier releases refuse this data directory")
 	case version > directory:
 		log.Warn().Str("help", "to go back, restore a backup with that release; to keep the way open in other clusters, set "+HoldSetting(directory)+" before their upgrade").
-			Msgf("the way back to release %s is closed: all members support a newer cluster version, so from now on earlier releases refuse this data directory",
-				formats.OldestRelease(directory))
+			Msgf("the way back to releases before %s is closed: all members support a newer cluster version, so from now on earlier releases refuse this data directory",
+				formats.OldestRelease(version))
 	case version < directory:
 		log.Info().Str("release", formats.OldestRelease(version)).Msg("the cluster's version did not rise; the earlier release accepts this data directory again")
 	}
