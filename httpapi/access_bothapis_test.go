@@ -171,6 +171,6 @@ func testUnprotectedFlag(t *testing.T, m apitest.TwoAPIs) {
 func testUnprotectedRejectsForeignPage(t *testing.T, m apitest.TwoAPIs) {
 	address := apitest.Serve(t, m, httpapi.Config{UnprotectedAPI: "v2"})
 	m.SetAuth(false, true)
-	apitest.Expect(t, address, "POST /v2/keys/queue", "", 403, "another origin", foreignPage)
+	apitest.Expect(t, address, "POST /v2/keys/queue", "", 403, "another origin", apitest.ForeignPage)
 	apitest.Expect(t, address, "POST /v2/keys/queue", "", 201, "")
 }

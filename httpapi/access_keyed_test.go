@@ -20,8 +20,6 @@ import (
 	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
-const typeJSON = "Content-Type: application/json"
-
 // serveKeyed serves m as a member with a cluster key, for the parts of TestV2UnderAuthOfV3.
 func serveKeyed(t *testing.T, m apitest.TwoAPIs) (address string) {
 	m.SetUnified(true)
@@ -165,7 +163,7 @@ func testKeyedChallenge(t *testing.T, m apitest.TwoAPIs) {
 func testKeyedPeerURLs(t *testing.T, m apitest.TwoAPIs) {
 	address := serveKeyed(t, m)
 	for _, request := range []string{"POST /v2/members", "PUT /v2/members/1", "POST /v3/cluster/member/add", "POST /v3/cluster/member/update"} {
-		apitest.Expect(t, address, request, `{"peerURLs":["https://a:1","HTTP://b:1"]}`, 400, "write https://b:1", apitest.Basic("root:v3"), typeJSON)
+		apitest.Expect(t, address, request, `{"peerURLs":["https://a:1","HTTP://b:1"]}`, 400, "write https://b:1", apitest.Basic("root:v3"), apitest.AsJSON)
 	}
 }
 

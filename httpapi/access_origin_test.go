@@ -11,8 +11,6 @@ import (
 	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
-const foreignPage = "Origin: https://page.example"
-
 func TestForeignPageChangesNothingWithoutAuth(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
@@ -27,7 +25,7 @@ func TestForeignPageChangesNothingWithoutAuth(t *testing.T) {
 					apitest.Expect(t, address, line, "", http.StatusForbidden, "another origin", header)
 				}
 			}
-			apitest.Expect(t, address, "GET /v2/keys/q", "", http.StatusNotFound, "", foreignPage)
+			apitest.Expect(t, address, "GET /v2/keys/q", "", http.StatusNotFound, "", apitest.ForeignPage)
 		}
 	})
 }
@@ -45,10 +43,10 @@ func TestOwnPageIsKnownByTheNeedForAPreflight(t *testing.T) {
 				{"POST", "/v2/batch", `{"ops":[{"op":"set","key":"/b","value":"1"}]}`, json}, {"POST", "/v3/kv/put", put, json},
 				{"POST", "/v2/keys/q", "", "X-Requested-With: XMLHttpRequest"}, {"POST", "/v3/kv/put", put, "X-Witan-Page-Allowed: true"},
 			} {
-				if resp, body := apitest.Request(t, address, tt[0], tt[1], tt[2], foreignPage, tt[3]); resp.StatusCode/100 != 2 {
+				if resp, body := apitest.Request(t, address, tt[0], tt[1], tt[2], apitest.ForeignPage, tt[3]); resp.StatusCode/100 != 2 {
 					t.Errorf("%q: %s %s", tt, resp.Status, body)
 				}
-				resp, _ := apitest.Request(t, address, "OPTIONS", tt[1], "", foreignPage, "Access-Control-Request-Method: "+tt[0])
+				resp, _ := apitest.Request(t, address, "OPTIONS", tt[1], "", apitest.ForeignPage, "Access-Control-Request-Method: "+tt[0])
 				if resp.Header.Get("Access-Control-Allow-Origin") != "" {
 					t.Errorf("%q: the preflight is granted", tt)
 				}
@@ -60,10 +58,10 @@ func TestOwnPageIsKnownByTheNeedForAPreflight(t *testing.T) {
 				"X-Requested-With: com.example.app", "X-Request-Id: 1", apitest.Basic("root:pw"),
 			} {
 				for _, line := range []string{"POST /v2/keys/q", "POST /v2/batch", "POST /v2/members", "POST /v3/kv/put"} {
-					apitest.Expect(t, address, line, "", http.StatusForbidden, "another origin", foreignPage, header)
+					apitest.Expect(t, address, line, "", http.StatusForbidden, "another origin", apitest.ForeignPage, header)
 				}
 			}
-			apitest.Expect(t, address, "GET /v3/watch", "", http.StatusForbidden, "another origin", foreignPage, json, "Connection: Upgrade", "Upgrade: websocket")
+			apitest.Expect(t, address, "GET /v3/watch", "", http.StatusForbidden, "another origin", apitest.ForeignPage, json, "Connection: Upgrade", "Upgrade: websocket")
 		}
 	})
 }
@@ -75,13 +73,13 @@ func TestAllowedPagesWriteWithoutAuth(t *testing.T) {
 	for _, header := range []string{"Accept: */*", "Sec-Fetch-Site: same-origin"} {
 		apitest.Expect(t, plain, "POST /v2/keys/q", "", http.StatusCreated, "", header)
 	}
-	apitest.Expect(t, plain, "POST /v2/keys/q", "", http.StatusCreated, "", foreignPage, "X-Witan-Page-Allowed: true") // the console, Host replaced
+	apitest.Expect(t, plain, "POST /v2/keys/q", "", http.StatusCreated, "", apitest.ForeignPage, "X-Witan-Page-Allowed: true") // the console, Host replaced
 	var anyOrigin []string
 	for _, origin := range []string{"https://page.example", "*"} {
 		cors := []string{origin}
 		anyOrigin = []string{apitest.Serve(t, m, httpapi.Config{CORS: cors}), apitest.ServeGatewayWith(t, gateway.Config{CORS: cors}, "http://"+plain)}
 		for _, address := range anyOrigin {
-			h, _ := apitest.Expect(t, address, "POST /v2/keys/q", "", http.StatusCreated, "", foreignPage)
+			h, _ := apitest.Expect(t, address, "POST /v2/keys/q", "", http.StatusCreated, "", apitest.ForeignPage)
 			if allowed := h.Get("Access-Control-Allow-Headers"); strings.Contains(strings.ToLower(allowed), "page-allowed") {
 				t.Errorf("a page may send %s", allowed)
 			}
@@ -89,6 +87,6 @@ func TestAllowedPagesWriteWithoutAuth(t *testing.T) {
 	}
 	apitest.EnableAuth(t, m)
 	for _, address := range anyOrigin {
-		apitest.Expect(t, address, "POST /v2/keys/q", "", http.StatusForbidden, "another origin", foreignPage, apitest.Basic("root:pw"))
+		apitest.Expect(t, address, "POST /v2/keys/q", "", http.StatusForbidden, "another origin", apitest.ForeignPage, apitest.Basic("root:pw"))
 	}
 }

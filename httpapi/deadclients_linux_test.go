@@ -125,9 +125,9 @@ func (m *machine) wait(url string, ca *tlstest.CA) {
 func TestDeadClients(t *testing.T) {
 	node, ca, dying, living := apitest.V3Node(t), tlstest.NewCA(t), &machine{t: t}, &machine{t: t}
 	member := apitest.Serve(t, node, httpapi.Config{})
-	plain, port := "http://"+member, usesPort{t: t, address: member}
-	port.expect("POST /v2/locks/l?ttl=1h", 201)
-	port.expect("POST /v2/elections/l?ttl=1h", 201)
+	plain := "http://" + member
+	apitest.Expect(t, member, "POST /v2/locks/l?ttl=1h", "", 201, "")
+	apitest.Expect(t, member, "POST /v2/elections/l?ttl=1h", "", 201, "")
 	apitest.Expect(t, member, "POST /v3/lock/lock", `{"name":"bA=="}`, 200, "key")
 	await := func(waiters int) {
 		t.Helper()
@@ -153,10 +153,13 @@ func TestDeadClients(t *testing.T) {
 	dying.wait("http://"+apitest.ServeGatewayWith(t, gateway.Config{Dial: dying.dial}, plain), ca)
 	await(14)
 	dying.losePower()
-	port.expect("PUT /v2/keys/event", 201)
+	apitest.Expect(t, member, "PUT /v2/keys/event", "", 201, "")
 	await(6)
 	for range 14 {
-		port.expect("POST /v2/queues/l/jobs", 201)
+		apitest.Expect(t, member, "POST /v2/queues/l/jobs", "", 201, "")
 	}
-	port.await("/v2/queues/l", `"ready":8,"claimed":6`)
+	poll.Until(t, "only the living have claimed jobs", func() bool {
+		_, body := apitest.Request(t, member, "GET", "/v2/queues/l", "")
+		return strings.Contains(body, `"ready":8,"claimed":6`)
+	})
 }

@@ -8,10 +8,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 )
 
-const (
-	asJSON = "Content-Type: application/json"
-	asText = "Content-Type: text/plain"
-)
+const asText = "Content-Type: text/plain"
 
 // TestUnreadInputChangesNothing sends writes of which a part would be ignored.
 func TestUnreadInputChangesNothing(t *testing.T) {
@@ -38,8 +35,8 @@ func TestUnreadInputChangesNothing(t *testing.T) {
 		{"PUT", key, "value%3Dhello", "", "not a form"},
 		{"PUT", key, "https://example.com/?a=1&value=2", "", "not a form"},
 		{"PUT", key + "?Value=hello", "", "", `send "value"`},
-		{"PUT", key + "?dir=true", `{"value":"x"}`, asJSON, `send "value"`},
-		{"PUT", key + "?ttl=9", "{}", asJSON, "Content-Type"},
+		{"PUT", key + "?dir=true", `{"value":"x"}`, apitest.AsJSON, `send "value"`},
+		{"PUT", key + "?ttl=9", "{}", apitest.AsJSON, "Content-Type"},
 
 		// The value would be cut off.
 		{"PUT", key, "value=postgres://db/shop?user=app&sslmode=require", "", "--data-urlencode"},
@@ -50,11 +47,11 @@ func TestUnreadInputChangesNothing(t *testing.T) {
 		{"POST", "/v2/keys/q", "value=make&&install", "", `before "install"`},
 
 		// Another key would be changed.
-		{"POST", batch, `{"ops":[{"op":"delete","key":"/a/eve/.."}]}`, asJSON, `segment ".."`},
-		{"POST", batch, `{"ops":[{"op":"set","key":"/b"},{"op":"set","key":"a/."}]}`, asJSON, `segment "."`},
-		{"PUT", "/v2/settings/b/eve/..?prune=true", `{"k":"v"}`, asJSON, `segment ".."`},
-		{"PUT", "/v2/settings/b/%2e", `{"k":"v"}`, asJSON, `segment "."`},
-		{"PUT", "/v2/settings/b", `{"eve/.":"v"}`, asJSON, "not a valid name"},
+		{"POST", batch, `{"ops":[{"op":"delete","key":"/a/eve/.."}]}`, apitest.AsJSON, `segment ".."`},
+		{"POST", batch, `{"ops":[{"op":"set","key":"/b"},{"op":"set","key":"a/."}]}`, apitest.AsJSON, `segment "."`},
+		{"PUT", "/v2/settings/b/eve/..?prune=true", `{"k":"v"}`, apitest.AsJSON, `segment ".."`},
+		{"PUT", "/v2/settings/b/%2e", `{"k":"v"}`, apitest.AsJSON, `segment "."`},
+		{"PUT", "/v2/settings/b", `{"eve/.":"v"}`, apitest.AsJSON, "not a valid name"},
 		{"POST", "/v2/undo/b/..?index=1", "", "", `segment ".."`},
 		{"POST", "/v2/undo/a/b/..?index=1", "", "", `segment ".."`},
 		{"POST", "/v2/forget/a/b/..", "", "", `segment ".."`},
@@ -63,14 +60,14 @@ func TestUnreadInputChangesNothing(t *testing.T) {
 
 		// A condition or a TTL would be lost.
 		{"DELETE", key, "prev%56alue=other", "", `send "prevValue"`},
-		{"DELETE", key, `{"PrevIndex":1}`, asJSON, `send "prevIndex"`},
+		{"DELETE", key, `{"PrevIndex":1}`, apitest.AsJSON, `send "prevIndex"`},
 		{"DELETE", key, "p\x00r\x00e\x00v\x00I\x00n\x00d\x00e\x00x\x00=\x001\x00", asText, `send "prevIndex"`},
 		{"DELETE", key + "?prevIndex=0", "prevIndex=1", "", `send "prevIndex"`},
 		{"DELETE", key + "?prev_value=other", "", "", `send "prevValue"`},
 		{"DELETE", key + "?recursive=true&depth=1", "", "", "only for reads"},
 		{"PUT", key, "value=new&prevvalue=other", "", `send "prevValue"`},
 		{"PUT", key, `value=new&{"prevExist":false}`, "", `send "prevExist"`},
-		{"PUT", key + "?value=new", `{"ttl": 5}`, asJSON, `send "ttl"`},
+		{"PUT", key + "?value=new", `{"ttl": 5}`, apitest.AsJSON, `send "ttl"`},
 		{"PUT", key + "?value=new", "--b\r\nContent-Disposition: form-data; name=\"ttl\"\r\n\r\n5\r\n--b--", "Content-Type: multipart/form-data; boundary=b", `send "ttl"`},
 
 		// Headers that change what a request means.
@@ -89,12 +86,12 @@ func TestUnreadInputChangesNothing(t *testing.T) {
 		{"PUT", "/config/local/log", `{"Level":"DEBUG"}`, `If-Match: "1"`, "If-Match"},
 
 		// Parts of a batch.
-		{"POST", batch + "?prevIndex=1", ops, asJSON, "query of a batch"},
-		{"POST", batch, `{"ops":[{"op":"set","key":"/a","prevalue":"x"}]}`, asJSON, "unknown field"},
-		{"POST", batch, `{"ops":[{"op":"set","key":"/a"}],"if":1}`, asJSON, "must be JSON of the form"},
-		{"POST", batch, `{"ops":[{"op":"set","key":"/b","value":"1","K\u0065y" : "/a"}]}`, asJSON, "given twice"},
-		{"POST", batch, `{"ops":[{"op":"set","key":"/a","value":"\ud83d"}]}`, asJSON, "surrogate"},
-		{"POST", batch, `{"ops":[{"op":"set","key":"/a","value":"\ude00\ud83d"}]}`, asJSON, "surrogate"},
+		{"POST", batch + "?prevIndex=1", ops, apitest.AsJSON, "query of a batch"},
+		{"POST", batch, `{"ops":[{"op":"set","key":"/a","prevalue":"x"}]}`, apitest.AsJSON, "unknown field"},
+		{"POST", batch, `{"ops":[{"op":"set","key":"/a"}],"if":1}`, apitest.AsJSON, "must be JSON of the form"},
+		{"POST", batch, `{"ops":[{"op":"set","key":"/b","value":"1","K\u0065y" : "/a"}]}`, apitest.AsJSON, "given twice"},
+		{"POST", batch, `{"ops":[{"op":"set","key":"/a","value":"\ud83d"}]}`, apitest.AsJSON, "surrogate"},
+		{"POST", batch, `{"ops":[{"op":"set","key":"/a","value":"\ude00\ud83d"}]}`, apitest.AsJSON, "surrogate"},
 	}
 	for _, d := range memberAndGateway(t, 0) {
 		set(d.member, "/a", "kept")
@@ -120,25 +117,25 @@ func TestHarmlessInputIsIgnored(t *testing.T) {
 	t.Parallel()
 	const key = "/v2/keys/a"
 	tests := []struct{ method, target, body, header, want string }{
-		{"PUT", key + "?refresh=true&ttl=9", "{}", asJSON, `"node":{"key":"/a","value":"kept","expiration"`},
-		{"PUT", key + "?refresh=true&ttl=9&prevExist=true", `{"value":null,"ttl":9,"client":"shuttle:1"}`, asJSON, `"node":{"key":"/a","value":"kept"`},
-		{"PUT", "/v2/keys/d?dir=true", "{}", asJSON, `"dir":true`},
-		{"PUT", "/v2/keys/d?dir=true&prevExist=true&ttl=99", "{ }\n", asJSON, `"ttl":99`},
+		{"PUT", key + "?refresh=true&ttl=9", "{}", apitest.AsJSON, `"node":{"key":"/a","value":"kept","expiration"`},
+		{"PUT", key + "?refresh=true&ttl=9&prevExist=true", `{"value":null,"ttl":9,"client":"shuttle:1"}`, apitest.AsJSON, `"node":{"key":"/a","value":"kept"`},
+		{"PUT", "/v2/keys/d?dir=true", "{}", apitest.AsJSON, `"dir":true`},
+		{"PUT", "/v2/keys/d?dir=true&prevExist=true&ttl=99", "{ }\n", apitest.AsJSON, `"ttl":99`},
 		{"POST", "/v2/keys/d?dir=true", "null", "Content-Type: -", `"dir":true`},
-		{"PUT", key + "?value=new&_=1", "{}", asJSON, `"value":"new"`},
+		{"PUT", key + "?value=new&_=1", "{}", apitest.AsJSON, `"value":"new"`},
 		{"PUT", key, "client[id]=7&value=new&note=prevValue", "", `"value":"new"`},
 		{"PUT", key, "value=a%3D1%3F&client=7", "", `"value":"a=1?"`},
 		{"PUT", key, "value=http://h/?a=1&ttl=9&", "", `"value":"http://h/?a=1"`},
 		{"PUT", key, "client=a=1&flag&value=aGk=", "", `"value":"aGk="`},
 		{"PUT", "/v2/keys/b/../a", "value=new", "", `"key":"/a"`},
-		{"POST", "/v2/batch", `{"ops":[{"op":"set","key":"/.../..a/.b"}]}`, asJSON, `"key":"/.../..a/.b"`},
+		{"POST", "/v2/batch", `{"ops":[{"op":"set","key":"/.../..a/.b"}]}`, apitest.AsJSON, `"key":"/.../..a/.b"`},
 		{"PUT", key, "ttl=9&consistent=true", "", `"value":""`},
 		{"PUT", key, "value=new", "Content-Encoding: UTF-8", `"value":"new"`},
 		{"PUT", key + "?raw=true", "whole", "Content-Range: bytes 0-4/5", `"value":"whole"`},
 		{"PUT", key + "?r%61w=true", "value=1", "", `"value":"value=1"`},
-		{"DELETE", key, "{}", asJSON, `"delete"`},
+		{"DELETE", key, "{}", apitest.AsJSON, `"delete"`},
 		{"DELETE", key, "", "Content-Encoding: gzip", `"delete"`},
-		{"POST", "/v2/batch", "\ufeff" + `{"ops":[{"op":"set","key":"/a","value":"\ud83d\ude00 \\ud83d \"key\":"}]}`, asJSON, `"value":"😀 \\ud83d \"key\":"`},
+		{"POST", "/v2/batch", "\ufeff" + `{"ops":[{"op":"set","key":"/a","value":"\ud83d\ude00 \\ud83d \"key\":"}]}`, apitest.AsJSON, `"value":"😀 \\ud83d \"key\":"`},
 	}
 	for _, d := range memberAndGateway(t, 0) {
 		for _, tt := range tests {

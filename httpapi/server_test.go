@@ -367,7 +367,7 @@ func TestEveryRouteIsTested(t *testing.T) {
 			continue // TestV3Scripts, TestV3OverHTTP
 		}
 		if slices.ContainsFunc(useDirs, func(dir string) bool { return strings.HasPrefix(route.Pattern+"/", "/v2"+dir) }) {
-			continue // TestUses; TestAccessTable asks for each
+			continue // coordapi's TestUses; TestAccessTable asks for each
 		}
 		if elsewhere[route.Pattern] == "" && !strings.Contains(asked.String(), "\nGET "+route.Pattern+"\n") {
 			t.Errorf("nobody asks for %s", route.Pattern)

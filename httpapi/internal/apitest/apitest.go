@@ -1,4 +1,4 @@
-// Package apitest has the servers, members and clients that the tests of httpapi and of its v3 packages share.
+// Package apitest has the servers, members and clients that the tests of httpapi and of its packages share.
 //
 // They use the network of their test: in memory inside simtest.Run, and otherwise loopback.
 package apitest

@@ -67,6 +67,12 @@ func CheckDocumented(req openapitest.Request, resp *http.Response, body []byte) 
 // AcceptEvents is the header line that asks for server-sent events.
 const AcceptEvents = "Accept: text/event-stream"
 
+// AsJSON is the header line of a body in JSON.
+const AsJSON = "Content-Type: application/json"
+
+// ForeignPage is the header line of a request that a page of another origin sends.
+const ForeignPage = "Origin: https://page.example"
+
 // OpenStream sends a GET and returns its body, which ends with the test.
 func OpenStream(t *testing.T, address, target string, headers ...string) *bufio.Reader {
 	t.Helper()

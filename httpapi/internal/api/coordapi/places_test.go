@@ -1,4 +1,4 @@
-package httpapi_test
+package coordapi_test
 
 import (
 	"context"
@@ -42,7 +42,7 @@ func (u *usesCluster) hooked(before func(store.Command) error) usesPort {
 }
 
 func testOptionsInJSON(u *usesCluster) {
-	for _, port := range []usesPort{u.m0, u.m0.with(asJSON)} {
+	for _, port := range []usesPort{u.m0, u.m0.with(apitest.AsJSON)} {
 		port.expect(`POST /v2/locks/json {"ttl":600,"wait":true}`, 400, "belong in the query")
 		port.expect(`POST /v2/elections/json?wait=true { "TTL": "10m" }`, 400, "belong in the query")
 		for _, rest := range []string{` {"host":"a","ttl":600}`, `?ttl=600 {"ttl":600}`, ` {}`, ` [{"ttl":600}]`, ` {"ttl":`} {

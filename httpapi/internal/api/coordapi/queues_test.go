@@ -1,9 +1,11 @@
-package httpapi_test
+package coordapi_test
 
 import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 )
 
 func (p usesPort) expectJobs(queue string, ready, claimed, delayed, failed int) {
@@ -23,13 +25,13 @@ func testQueue(u *usesCluster) {
 	expectSame(u.T, "jobs and URL", []string{a.Job, b.Job, a.url}, []string{ids[0], ids[1], "/v2/queues/q/claims/" + a.ID})
 	u.m0.expectJobs("q", 1, 2, 1, 0)
 	expectSame(u.T, "the token", u.m0.expect("PUT "+b.url, 200, `"ttl":60`).Token, b.Token)
-	u.m0.with(asJSON).expect(batchOf(1, string(a.Check)), 200)
+	u.m0.with(apitest.AsJSON).expect(batchOf(1, string(a.Check)), 200)
 	u.m2.expect("GET "+a.url, 200, `"try":1`)
 
 	u.m0.expect("DELETE "+a.url+"?retry=0", 200, `"state":"ready"`)
 	settle()
 	again := u.m1.expect(claim, 201, `"value":"a"`, `"try":2`)
-	u.m0.with(asJSON).expect(batchOf(1, string(a.Check)), 412)
+	u.m0.with(apitest.AsJSON).expect(batchOf(1, string(a.Check)), 412)
 	u.m0.expect("DELETE "+b.url, 200, `"state":"done"`)
 	u.expectNoChange(func() {
 		for _, url := range []string{a.url, b.url, "/v2/queues/q/claims/" + ids[2] + ".nobody"} {
@@ -173,7 +175,7 @@ func testManyWorkers(u *usesCluster) {
 		}
 	}
 	expectSame(u.T, "the workers that wait", len(slices.DeleteFunc(slices.Clone(workers), (*pendingUse).answered)), crowd-3)
-	u.m0.with(asJSON).expect(batchOf(crowd-3, `{"op":"createInOrder","key":"/queues/many/jobs"}`), 200)
+	u.m0.with(apitest.AsJSON).expect(batchOf(crowd-3, `{"op":"createInOrder","key":"/queues/many/jobs"}`), 200)
 	jobs := map[string]bool{}
 	for _, w := range workers {
 		jobs[w.expect(201, `"try":1`).Job] = true

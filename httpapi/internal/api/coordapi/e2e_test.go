@@ -1,6 +1,6 @@
 //go:build e2e
 
-package httpapi_test
+package coordapi_test
 
 import "testing"
 

@@ -1,4 +1,4 @@
-package httpapi_test
+package coordapi_test
 
 import (
 	"fmt"

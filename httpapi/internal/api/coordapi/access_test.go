@@ -1,4 +1,4 @@
-package httpapi_test
+package coordapi_test
 
 import (
 	"bufio"
@@ -62,7 +62,7 @@ func testUsePermissions(u *usesCluster) {
 // A disconnect is noticed through TLS too. It runs in real time, because TLS needs sockets.
 func TestLockOverTLS(t *testing.T) {
 	t.Parallel()
-	m, ca := newMember(t), tlstest.NewCA(t)
+	m, ca := apitest.V3Node(t), tlstest.NewCA(t)
 	plain := usesPort{t: t, address: apitest.Serve(t, m, httpapi.Config{})}
 	secure := usesPort{t: t, address: apitest.RunOn(t, httpapi.NewServer(m, httpapi.Config{}), apitest.ListenTLS(t, ca))}
 	config := ca.ClientConfig(ca.Issue("client"))

@@ -1,8 +1,10 @@
-package httpapi_test
+package coordapi_test
 
 import (
 	"fmt"
 	"time"
+
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 )
 
 func testLock(u *usesCluster) {
@@ -13,7 +15,7 @@ func testLock(u *usesCluster) {
 	expectSame(u.T, "the token", u.m1.expect("PUT "+held.url+"?ttl=1m", 200, `"ttl":60`, `"value":"first"`).Token, held.Token)
 	u.m2.expect("GET "+held.url, 200, `"ttl":60`, `"value":"first"`)
 	fenced := batchOf(1, string(held.Check)+`,{"op":"set","key":"/locks/fenced"}`)
-	u.m2.with(asJSON).expect(fenced, 200)
+	u.m2.with(apitest.AsJSON).expect(fenced, 200)
 
 	var waiters []*pendingUse
 	for i := range 4 {
@@ -28,7 +30,7 @@ func testLock(u *usesCluster) {
 		held = next
 	}
 	u.m0.expect("DELETE "+held.url, 200)
-	u.m2.with(asJSON).expect(fenced, 404)
+	u.m2.with(apitest.AsJSON).expect(fenced, 404)
 	u.m0.expect("PUT /v2/keys/locks/a/plain value=v", 201)
 	u.expectNoChange(func() {
 		for _, url := range []string{held.url, "/v2/locks/a/unknown", "/v2/locks/a/plain", "/v2/locks/never/" + held.ID, "/v2/elections/a/" + held.ID} {
@@ -185,7 +187,7 @@ func testLongLine(u *usesCluster) {
 // clearHistory writes until the event history of dir has nothing from before.
 func (u *usesCluster) clearHistory(dir string) {
 	index := u.m0.expect("PUT /v2/keys"+dir+"/_filler?value=0", 201).header.Get("X-Etcd-Index")
-	u.m0.with(asJSON).expect(batchOf(usesHistory+1, `{"op":"set","key":"`+dir+`/_filler"}`), 200)
+	u.m0.with(apitest.AsJSON).expect(batchOf(usesHistory+1, `{"op":"set","key":"`+dir+`/_filler"}`), 200)
 	u.m0.expect("DELETE /v2/keys"+dir+"/_filler", 200)
 	for i := range 3 {
 		u.member(i).await("/v2/keys"+dir+"/_filler?wait=true&waitIndex="+index, `"errorCode":401`)

@@ -1,4 +1,4 @@
-package httpapi_test
+package coordapi_test
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
@@ -28,7 +29,7 @@ func (p usesPort) leaveNames(pattern string, n int) {
 	for i := range n {
 		ops = append(ops, fmt.Sprintf(`{"op":"set","key":%q,"value":""},{"op":"delete","key":%[1]q}`, fmt.Sprintf(pattern, i)))
 		if len(ops) == 50 || i == n-1 {
-			p.with(asJSON).expect(batchOf(1, strings.Join(ops, ",")), 200)
+			p.with(apitest.AsJSON).expect(batchOf(1, strings.Join(ops, ",")), 200)
 			ops = nil
 		}
 	}

@@ -1,4 +1,4 @@
-package httpapi_test
+package coordapi_test
 
 import (
 	"encoding/json"
@@ -119,7 +119,7 @@ func testLastTryIsAlone(u *usesCluster) {
 		return claims
 	}
 	u.m0.expect("POST "+q+"/jobs?delay=1 early", 201)
-	u.m0.with(asJSON).expect("POST "+q+"/batch/jobs"+jobsOf("bad", "good", "c", "d"), 201)
+	u.m0.with(apitest.AsJSON).expect("POST "+q+"/batch/jobs"+jobsOf("bad", "good", "c", "d"), 201)
 	for _, c := range claim("maxTries=2&count=2", "bad good") {
 		u.m0.expect("DELETE "+q+"/claims/"+c.ID+"?retry=0", 200)
 	}
@@ -194,7 +194,7 @@ func testMaxDepth(u *usesCluster) {
 	u.m0.expectJobs("depth", 7, 0, 0, 0)
 	shallow := u.callsOf(func() { u.m1.expect(add(8), 201) })
 	for range 3 { // more than the history has
-		u.m0.with(asJSON).expect(batchOf(1000, `{"op":"createInOrder","key":"/queues/depth/jobs","value":""}`), 200)
+		u.m0.with(apitest.AsJSON).expect(batchOf(1000, `{"op":"createInOrder","key":"/queues/depth/jobs","value":""}`), 200)
 	}
 	u.m1.expect(add(3008), 409)
 	u.m1.expect(add(3009), 201)
@@ -224,7 +224,7 @@ func testPriorities(u *usesCluster) {
 	// The first waiter sees both jobs, and leaves the less urgent one to the next.
 	for range 5 {
 		both, low := u.m1.begin(claim+"&wait=true"), u.m1.begin("POST /v2/queues/low/claims?ttl=1h&wait=true")
-		u.m0.with(asJSON).expect(batchOf(1, `{"op":"createInOrder","key":"/queues/low/jobs","value":""},{"op":"createInOrder","key":"/queues/high/jobs","value":""}`), 200)
+		u.m0.with(apitest.AsJSON).expect(batchOf(1, `{"op":"createInOrder","key":"/queues/low/jobs","value":""},{"op":"createInOrder","key":"/queues/high/jobs","value":""}`), 200)
 		both.expect(201, `"queue":"high"`)
 		settle()
 		expectSame(u.T, "the second waiter is served", low.answered(), true)
@@ -233,7 +233,7 @@ func testPriorities(u *usesCluster) {
 
 func testJobBatches(u *usesCluster) {
 	const q = "POST /v2/queues/batch/batch/"
-	m0, m1 := u.m0.with(asJSON), u.m1.with(asJSON)
+	m0, m1 := u.m0.with(apitest.AsJSON), u.m1.with(apitest.AsJSON)
 	u.m0.expect(q+"claims", 204)
 	for _, add := range []string{q + "jobs" + jobsOf("a", "b", "c", "d"), q + "jobs?delay=1ms" + jobsOf("e", "f")} {
 		expectSame(u.T, "the repeat", m0.keyed(add).expect(add, 201).Jobs.ids(), m1.keyed(add).expect(add, 201).Jobs.ids())
@@ -271,7 +271,7 @@ func testRacingBatches(u *usesCluster) {
 		workers = append(workers, u.member(i).send(fmt.Sprint("POST /v2/queues/race/batch/claims?wait=true&count=", i+1)))
 	}
 	expectWaiting(workers...)
-	u.m0.with(asJSON).expect("POST /v2/queues/race/batch/jobs"+jobsOf(make([]string, 100)...), 201)
+	u.m0.with(apitest.AsJSON).expect("POST /v2/queues/race/batch/jobs"+jobsOf(make([]string, 100)...), 201)
 	var jobs []string
 	for i := range 3 {
 		for _, w := range workers {
@@ -297,7 +297,7 @@ func testLargeJobs(u *usesCluster) {
 	for _, want := range []int{4, 1} {
 		claims := u.m0.expect("POST "+q+"/batch/claims", 201).Claims
 		expectSame(u.T, "the claims", len(claims), want)
-		u.m0.with(asJSON).expect("POST "+q+"/batch/finish"+idsOf(claims), 200, `"lost":[]`)
+		u.m0.with(apitest.AsJSON).expect("POST "+q+"/batch/finish"+idsOf(claims), 200, `"lost":[]`)
 	}
 }
 
@@ -345,7 +345,7 @@ func testJobPermissions(u *usesCluster) {
 	const work = "/queues/own/jobs/* /queues/own/claims/* /queues/own/tries/* /queues/own/delayed/* /queues/own/failed/*"
 	apitest.AddUser(u.T, u.Nodes[0], "worker", "/queues/own/*", work)
 	apitest.EnableAuth(u.T, u.Nodes[0])
-	app, producer := u.m0.with(apitest.Basic("app:pw")), u.m0.with(apitest.Basic("producer:pw"), asJSON)
+	app, producer := u.m0.with(apitest.Basic("app:pw")), u.m0.with(apitest.Basic("producer:pw"), apitest.AsJSON)
 	job := producer.expect("POST "+q+"/batch/jobs?maxDepth=2"+jobsOf("a", "b"), 201).Jobs[0].ID
 	u.expectNoChange(func() {
 		producer.expect("POST "+q+"/jobs?maxDepth=2", 409)

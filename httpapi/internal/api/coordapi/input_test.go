@@ -1,10 +1,11 @@
-package httpapi_test
+package coordapi_test
 
 import (
 	"net/url"
 	"strings"
 
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 )
 
 func testUseLists(u *usesCluster) {
@@ -39,7 +40,7 @@ func testBinaryValues(u *usesCluster) {
 		u.m1.expect("GET /v2/"+use+"/binary", 200, shown)
 		u.m1.expect("DELETE "+held.url, 200)
 	}
-	u.m0.with(asJSON).expect("POST /v2/queues/binary/jobs"+body, 201)
+	u.m0.with(apitest.AsJSON).expect("POST /v2/queues/binary/jobs"+body, 201)
 	u.m1.expect("DELETE "+u.m1.expect("POST /v2/queues/binary/claims?maxTries=1", 201, shown).url+"?retry=0", 200)
 	u.m2.expect("GET /v2/queues/binary/failed", 200, shown)
 	u.m0.expect("POST /v2/topics/binary/messages"+body, 201)
@@ -122,7 +123,7 @@ func testBadInput(u *usesCluster) {
 			u.m0.keyed("").expect(post("n"), 400, "Idempotency-Key")
 			u.m0.keyed("a").keyed("b").expect(post("n"), 400, "Idempotency-Key")
 			u.m0.keyed(strings.Repeat("k", 256)).expect(post("n"), 400, "Idempotency-Key")
-			u.m0.with(foreignPage).expect(post("n"), 403, "another origin")
+			u.m0.with(apitest.ForeignPage).expect(post("n"), 403, "another origin")
 		}
 		for _, line := range []string{"PUT /v2/topics/n/subscribers/s", "DELETE /v2/locks/n/id", "DELETE /v2/queues/n/claims/1.owner"} {
 			u.m0.with("Sec-Fetch-Site: cross-site").expect(line, 403, "another origin")

@@ -1,4 +1,4 @@
-package httpapi_test
+package coordapi_test
 
 import (
 	"bytes"
@@ -121,7 +121,7 @@ func testUsesThroughGateway(u *usesCluster) {
 	u.expectNoChange(func() {
 		g.expect("POST /v2/locks/..%2Fkeys", 400)
 		g.expect("PUT /v2/locks/../keys/escaped?value=v", 404)
-		g.with(foreignPage).expect("POST /v2/locks/foreign", 403)
+		g.with(apitest.ForeignPage).expect("POST /v2/locks/foreign", 403)
 		g.with("Sec-Fetch-Site: cross-site").expect("DELETE "+held.url, 403)
 		for _, line := range []string{"POST /v2/locks/ro", "POST /v2/queues/ro/claims", "PUT " + held.url, "DELETE " + held.url} {
 			readOnly.keyed("k").expect(line, 501)

@@ -1,9 +1,10 @@
-package httpapi_test
+package coordapi_test
 
 import (
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/coord"
 )
 
@@ -104,7 +105,7 @@ func testStreamAfterBurst(u *usesCluster) {
 	defer events.HangUp()
 	settle()
 	began := time.Now()
-	u.m0.with(asJSON).expect(batchOf(coord.TopicPage, `{"op":"createInOrder","key":"/topics/burst","value":"m"}`), 200)
+	u.m0.with(apitest.AsJSON).expect(batchOf(coord.TopicPage, `{"op":"createInOrder","key":"/topics/burst","value":"m"}`), 200)
 	for range coord.TopicPage {
 		events.expect(`"value":"m"`)
 	}
@@ -114,7 +115,7 @@ func testStreamAfterBurst(u *usesCluster) {
 // testCopiedIDs writes messages and jobs under their ids, as a restore or a mirror does.
 func testCopiedIDs(u *usesCluster) {
 	set := func(key, value string) string { return `{"op":"set","key":"` + key + `","value":"` + value + `"}` }
-	write := func(n int, op string) { u.m0.with(asJSON).expect(batchOf(n, op), 200) }
+	write := func(n int, op string) { u.m0.with(apitest.AsJSON).expect(batchOf(n, op), 200) }
 	for topic, between := range map[string]int{"near": 1, "far": coord.TopicPage} { // the event is on the same page, or on a later one
 		ids := u.publish("elsewhere", "a b")
 		u.publish(topic, "new")
