@@ -196,8 +196,8 @@ func TestV3ChangesSkipTheRevisionsOfOtherKeys(t *testing.T) {
 	t.Parallel()
 	simtest.Long(t)
 	simtest.Run(t, func(t *testing.T) {
-		s := newUndoSite(t, clustertest.Options{}, httpapi.Config{})
-		s.expect("PUT /v3/keys?key=/app/k", 201, "")
+		s := apitest.StartSite(t, clustertest.Options{}, httpapi.Config{})
+		s.Expect("PUT /v3/keys?key=/app/k", 201, "")
 		space := apitest.AwaitV3(t, s.Node)
 		var writers sync.WaitGroup
 		for range 101 {
@@ -210,6 +210,6 @@ func TestV3ChangesSkipTheRevisionsOfOtherKeys(t *testing.T) {
 			})
 		}
 		writers.Wait()
-		s.expect("GET /v3/changes?key=/app", 200, "/app/k")
+		s.Expect("GET /v3/changes?key=/app", 200, "/app/k")
 	})
 }

@@ -17,28 +17,28 @@ import (
 func TestPutSettingsNoticesAddedKeys(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
-		s := newUndoSite(t, clustertest.Options{Groups: 4}, httpapi.Config{})
+		s := apitest.StartSite(t, clustertest.Options{Groups: 4}, httpapi.Config{})
 		poll.Until(t, "the version has risen", func() bool { return s.Status().Upgrade.Cluster == formats.Cluster })
-		view := s.settings("PUT", "/d", `{"a":0}`, 200, "").View
-		s.interfere("/d/blue=1")
-		s.settings("PUT", "/d?view="+view, `{"a":0,"green":1}`, 412, "")
+		view := s.Settings("PUT", "/d", `{"a":0}`, 200, "").View
+		s.Interfere("/d/blue=1")
+		s.Settings("PUT", "/d?view="+view, `{"a":0,"green":1}`, 412, "")
 
-		s.interfere("/d/red=1")
-		s.settings("PUT", "/d?prune=true", `{"l":[1]}`, 200, `"/d/red","action":"remove"`)
-		s.interfere("/d/l/1=mallory")
-		view = s.settings("PUT", "/d", `{"l":[2]}`, 200, `"/d/l/1","action":"remove"`).View
+		s.Interfere("/d/red=1")
+		s.Settings("PUT", "/d?prune=true", `{"l":[1]}`, 200, `"/d/red","action":"remove"`)
+		s.Interfere("/d/l/1=mallory")
+		view = s.Settings("PUT", "/d", `{"l":[2]}`, 200, `"/d/l/1","action":"remove"`).View
 
 		// Neither a key that a merge does not rely on, nor one that the view omits, can starve a request.
-		s.beforeWrite = func() error {
-			s.write("/d/_busy=1")
+		s.BeforeWrite = func() error {
+			s.Write("/d/_busy=1")
 			return nil
 		}
-		s.settings("PUT", "/d?view="+view, `{"l":[3]}`, 200, "")
-		s.settings("PUT", "/d", `{"l":[4]}`, 200, "")
+		s.Settings("PUT", "/d?view="+view, `{"l":[3]}`, 200, "")
+		s.Settings("PUT", "/d", `{"l":[4]}`, 200, "")
 
 		const check = `{"op":"checkDir","key":"/%s"}`
 		batch := func(status int, text string, ops ...string) {
-			apitest.Expect(t, s.address, "POST /v2/batch", `{"ops":[`+strings.Join(ops, ",")+`]}`, status, text)
+			apitest.Expect(t, s.Address, "POST /v2/batch", `{"ops":[`+strings.Join(ops, ",")+`]}`, status, text)
 		}
 		batch(200, "", fmt.Sprintf(check, "missing"))
 		batch(412, "has 2 keys", fmt.Sprintf(check, "d"))

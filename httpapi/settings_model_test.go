@@ -96,16 +96,16 @@ func (g documentGenerator) list(depth int) []any {
 func TestPutSettingsAgreesWithModel(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
-		s := newUndoSite(t, clustertest.Options{Groups: 4, EventHistory: agedtest.EventHistory}, httpapi.Config{})
+		s := apitest.StartSite(t, clustertest.Options{Groups: 4, EventHistory: agedtest.EventHistory}, httpapi.Config{})
 		apitest.AddUser(t, s, "ann", "/app/*", "/app/*")
 		apitest.EnableAuth(t, s)
-		agedtest.Start(t, agedtest.Options{URLs: []string{"http://root:pw@" + s.address}})
-		s.address = apitest.ServeGatewayWith(t, gateway.Config{}, "http://"+s.address)
+		agedtest.Start(t, agedtest.Options{URLs: []string{"http://root:pw@" + s.Address}})
+		s.Address = apitest.ServeGatewayWith(t, gateway.Config{}, "http://"+s.Address)
 		ann := apitest.Basic("ann:pw")
 		expectValues := func(after string, want settingsModel) {
 			t.Helper()
 			var got settingsModel
-			if err := json.Unmarshal(s.settings("GET", "/app?hidden=true", "", 200, "", ann).Values, &got); err != nil {
+			if err := json.Unmarshal(s.Settings("GET", "/app?hidden=true", "", 200, "", ann).Values, &got); err != nil {
 				t.Fatal(err)
 			}
 			if !maps.Equal(got, want) {
@@ -121,17 +121,17 @@ func TestPutSettingsAgreesWithModel(t *testing.T) {
 			encoded, _ := json.Marshal(document)
 			body, target := string(encoded), fmt.Sprintf("/app?prune=%t&hidden=%t", prune, hidden)
 			if g.IntN(2) == 0 {
-				target += "&view=" + s.settings("PUT", target+"&dryRun=true", body, 200, "", ann).View
+				target += "&view=" + s.Settings("PUT", target+"&dryRun=true", body, 200, "", ann).View
 				expectValues("the dry run of "+body, model)
 			}
-			put := s.settings("PUT", target, body, 200, "", ann)
+			put := s.Settings("PUT", target, body, 200, "", ann)
 			next := model.merged(document, prune, hidden)
 			expectValues(target+" "+body, next)
 			if put.Index == "0" || g.IntN(3) > 0 {
 				model = next
 				continue
 			}
-			s.expect("POST /v2/undo/app?index="+put.Index.String(), 200, `"complete":true`, ann)
+			s.Expect("POST /v2/undo/app?index="+put.Index.String(), 200, `"complete":true`, ann)
 			expectValues("the undo of "+body, model)
 		}
 	})

@@ -68,18 +68,18 @@ func TestV2UndoKeepsAConcurrentWrite(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			simtest.Run(t, func(t *testing.T) {
-				s := newUndoSite(t, clustertest.Options{}, httpapi.Config{})
-				s.write("/app/old=good")
+				s := apitest.StartSite(t, clustertest.Options{}, httpapi.Config{})
+				s.Write("/app/old=good")
 				method, target, _ := strings.Cut(tt.mistake, " ")
-				resp, _ := apitest.Request(t, s.address, method, target, "")
-				s.beforeWrite = func() error {
-					s.beforeWrite = nil
-					_, _ = s.try("-" + tt.concurrent) // the key may not exist
-					s.write(tt.concurrent + "=concurrent")
+				resp, _ := apitest.Request(t, s.Address, method, target, "")
+				s.BeforeWrite = func() error {
+					s.BeforeWrite = nil
+					_, _ = s.Try("-" + tt.concurrent) // the key may not exist
+					s.Write(tt.concurrent + "=concurrent")
 					return nil
 				}
-				s.expect("POST /v2/undo?index="+resp.Header.Get("X-Etcd-Index"), tt.status, "")
-				s.expect("GET /v2/keys"+tt.concurrent, 200, "concurrent")
+				s.Expect("POST /v2/undo?index="+resp.Header.Get("X-Etcd-Index"), tt.status, "")
+				s.Expect("GET /v2/keys"+tt.concurrent, 200, "concurrent")
 			})
 		})
 	}
