@@ -1,4 +1,4 @@
-package httpapi_test
+package undoapi_test
 
 import (
 	"encoding/json"
