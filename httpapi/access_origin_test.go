@@ -15,7 +15,7 @@ func TestForeignPageChangesNothingWithoutAuth(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		member := apitest.Serve(t, apitest.V3Node(t), httpapi.Config{})
-		for _, address := range []string{member, serveGateway(t, member, 0)} {
+		for _, address := range []string{member, apitest.ServeGateway(t, member)} {
 			for _, line := range []string{
 				"POST /v2/batch", "POST /v2/keys/q", "PUT /v2/keys/q", "DELETE /v2/keys/q", "POST /v2/members", "DELETE /v2/members/1",
 				"PUT /v2/auth/enable", "PUT /v2/auth/users/root", "PUT /v2/auth/roles/r", "PUT /config/local/log",
@@ -36,7 +36,7 @@ func TestOwnPageIsKnownByTheNeedForAPreflight(t *testing.T) {
 	simtest.Run(t, func(t *testing.T) {
 		const json, put = "Content-Type: application/json; charset=utf-8", `{"key":"aw=="}`
 		member := apitest.Serve(t, apitest.V3Node(t), httpapi.Config{})
-		for _, address := range []string{member, serveGateway(t, member, 0)} {
+		for _, address := range []string{member, apitest.ServeGateway(t, member)} {
 			for _, tt := range [][4]string{
 				{"PUT", "/v2/keys/k", "", "Accept: */*"}, {"DELETE", "/v2/keys/k", "", "Accept: */*"},
 				{"PUT", "/v3/keys/k", "", "Accept: */*"}, {"DELETE", "/v3/keys/k", "", "Accept: */*"},

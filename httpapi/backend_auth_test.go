@@ -115,12 +115,12 @@ blind 200 POST /v2/batch {"ops":[{"op":"set","key":"/drop/3","value":"x"}]}
 `
 
 func TestPermissionsOnKeys(t *testing.T) {
-	onGroups(t, func(t *testing.T, b httpapi.Backend, address string) {
+	apitest.OnGroups(t, func(t *testing.T, b httpapi.Backend, address string) {
 		for _, key := range []string{"/apple", "/SECRET", "/dir/SECRET", "/dir/_SECRET", "/drop/1", "/drop/2", "/drop/3"} {
-			setKey(t, b, key, "SECRET")
+			apitest.SetKey(t, b, key, "SECRET")
 		}
-		setKey(t, b, "/app/a", "open")
-		setKey(t, b, "/pub", "open")
+		apitest.SetKey(t, b, "/app/a", "open")
+		apitest.SetKey(t, b, "/pub", "open")
 		early := apitest.OpenStream(t, address, "/v2/keys/?wait=true&recursive=true&stream=true")
 		apitest.AddUser(t, b, "app", "/app/*", "/app/*")
 		apitest.AddUser(t, b, "below", "/apple/*", "/apple/*")
@@ -187,7 +187,7 @@ func checkRevocations(t *testing.T, b httpapi.Backend, address string) {
 			t.Errorf("after %s: %s", revocation.Op, resp.Status)
 		}
 	}
-	setKey(t, b, "/app/a", "still watched")
+	apitest.SetKey(t, b, "/app/a", "still watched")
 	readThrough(t, unaffected, "still watched")
 }
 
@@ -208,9 +208,9 @@ func trickyPath() *rapid.Generator[string] {
 // However a key is spelled, authorization, the choice of the group and the store
 // agree on it: a write is allowed exactly if its cleaned key, with its trailing slash, is; and it lands there.
 func TestPathTricks(t *testing.T) {
-	onGroups(t, func(t *testing.T, b httpapi.Backend, _ string) {
-		setKey(t, b, "/secret", "SECRET")
-		setKey(t, b, "/app/seed", "open")
+	apitest.OnGroups(t, func(t *testing.T, b httpapi.Backend, _ string) {
+		apitest.SetKey(t, b, "/secret", "SECRET")
+		apitest.SetKey(t, b, "/app/seed", "open")
 		apitest.AddUser(t, b, "app", "/app/*", "/app/*")
 		apitest.EnableAuth(t, b)
 		h, user, writes := newServer(t, b, httpapi.Config{}).Handler(), apitest.Basic("app:pw"), 0

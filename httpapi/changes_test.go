@@ -97,7 +97,7 @@ func TestForgetOfATypoSparesAnOverflowedHistory(t *testing.T) {
 		}
 		h, _ := apitest.Expect(t, a, "PUT /v2/keys/lock?value=held&ttl=600", "", 201, "")
 		resume := "GET /v2/keys/lock?wait=true&waitIndex=" + h.Get("X-Etcd-Index")
-		for _, address := range []string{a, serveGateway(t, a, 0)} {
+		for _, address := range []string{a, apitest.ServeGateway(t, a)} {
 			apitest.Expect(t, address, "POST /v2/forget/typo", "", 404, "force=true")
 		}
 		apitest.Expect(t, a, resume, "", 200, "held")

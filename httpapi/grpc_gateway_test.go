@@ -39,7 +39,7 @@ func testGatewayForwardsCalls(t *testing.T, node *cluster.Node) {
 		seen <- fmt.Sprint(md["token"], md["x-forwarded-for"], len(md["via"]), limited)
 		return grpc.SetTrailer(ctx, metadata.Pairs("last", "word"))
 	}}, httpapi.Config{})
-	c := apitest.DialGRPC(t, serveGateway(t, apitest.Run(t, s), 0))
+	c := apitest.DialGRPC(t, apitest.ServeGateway(t, apitest.Run(t, s)))
 	c.Ctx = metadata.AppendToOutgoingContext(c.Ctx, "token", "abc")
 	if r, err := healthpb.NewHealthClient(c).Check(c.Ctx, &healthpb.HealthCheckRequest{}); r.GetStatus() != healthpb.HealthCheckResponse_SERVING {
 		t.Errorf("health: %v, %v", r, err)
@@ -131,7 +131,7 @@ func testReadOnlyGateway(t *testing.T, node *cluster.Node) {
 
 func testGatewayForwardsJSONStreams(t *testing.T, node *cluster.Node) {
 	const key, create = "/v3/keys//json/../gateway", `{"create_request":{"key":"L2pzb24vLi4vZ2F0ZXdheQ=="}}`
-	address := serveGateway(t, apitest.Serve(t, node, httpapi.Config{}), 0)
+	address := apitest.ServeGateway(t, apitest.Serve(t, node, httpapi.Config{}))
 	socket := apitest.DialSocket(t, address, "/v3/watch")
 	conn := dialHTTP2(t, address, fmt.Sprintf("POST /v3/watch HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n%x\r\n%s\r\n", len(create), create))
 	chunks := bufio.NewReader(conn)

@@ -40,7 +40,7 @@ func TestRejectedWritesAreRepeated(t *testing.T) {
 			expectEachPutOnce(t, apitest.Serve(t, node, httpapi.Config{Admission: admission.Limits{Rate: 1}}), node)
 		},
 		"gateway": func(t *testing.T, node *cluster.Node) {
-			expectEachPutOnce(t, serveGateway(t, simtest.NetworkOf(t).FreeAddress(), 0), node)
+			expectEachPutOnce(t, apitest.ServeGateway(t, simtest.NetworkOf(t).FreeAddress()), node)
 		},
 		"response budget": testTxnWithoutRoom,
 	})

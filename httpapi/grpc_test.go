@@ -269,7 +269,7 @@ func testSplit(t *testing.T, node *cluster.Node) {
 		return &trickle{Conn: conn}, err
 	}
 	member := apitest.Serve(t, node, httpapi.Config{})
-	for _, address := range []string{member, serveGateway(t, member, 0)} {
+	for _, address := range []string{member, apitest.ServeGateway(t, member)} {
 		apitest.ExpectStatus(t, "gRPC", apitest.DialGRPC(t, address, grpc.WithContextDialer(dialTrickle)).PutKey(1), "OK")
 		for _, http2 := range []bool{false, true} {
 			transport := &http.Transport{Protocols: new(http.Protocols), DisableKeepAlives: true}

@@ -13,7 +13,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/testutil/poll"
@@ -63,42 +62,13 @@ func getPage(t *testing.T, address, target string) (body pageBody, next string) 
 	return body, base.ResolveReference(ref).String()
 }
 
-// setKey writes through the backend and returns the index of the change.
-func setKey(t *testing.T, b httpapi.Backend, key, value string) uint64 {
-	t.Helper()
-	a, err := b.Do(t.Context(), store.Command{Op: store.OpSet, Key: store.ParseKey(key), Value: value}, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return a.Event.Index
-}
-
-// onGroups runs a test in simulated time through a gateway, on a member with one group and one with four.
-// Under -short it runs once, with two.
-func onGroups(t *testing.T, test func(t *testing.T, b httpapi.Backend, address string)) {
-	t.Helper()
-	counts := []int{1, 4}
-	if testing.Short() {
-		counts = []int{2}
-	}
-	for _, groups := range counts {
-		t.Run(fmt.Sprint(groups, " groups"), func(t *testing.T) {
-			t.Parallel()
-			simtest.Run(t, func(t *testing.T) {
-				c := clustertest.Start(t, clustertest.Options{Groups: groups})
-				test(t, c.Nodes[0], serveGateway(t, apitest.ServeMember(t, c, 0, httpapi.Config{}), 0))
-			})
-		})
-	}
-}
-
 func TestPagesShowOneSnapshot(t *testing.T) {
 	t.Parallel()
 	keys := []string{"/a/b/c/d", "/a/b/e", "/a/b-c", "/a/_h/x", "/a/z", "/b c+&#%>/ü\n/x", "/_g/x", "/c", "/d/x", "/e/x"}
-	onGroups(t, func(t *testing.T, b httpapi.Backend, address string) {
+	apitest.OnGroups(t, func(t *testing.T, b httpapi.Backend, address string) {
 		var index uint64
 		for _, key := range keys {
-			index = setKey(t, b, key, "0")
+			index = apitest.SetKey(t, b, key, "0")
 		}
 		for _, target := range []string{
 			"/v2/keys/?sorted=true", "/v2/keys/?recursive=true", "/v2/keys/?recursive=true&depth=2",
@@ -114,7 +84,7 @@ func TestPagesShowOneSnapshot(t *testing.T) {
 					got = append(got, slices.DeleteFunc(flatten(append(page.Nodes, page.Node.Nodes...)), func(line string) bool {
 						return strings.HasSuffix(line, "=") && slices.Contains(got, line) // a repeated directory
 					})...)
-					index = setKey(t, b, []string{"/a/z", "/e/x", "/c"}[len(got)%3], fmt.Sprint(index))
+					index = apitest.SetKey(t, b, []string{"/a/z", "/e/x", "/c"}[len(got)%3], fmt.Sprint(index))
 				}
 				if len(want) < 5 || !slices.Equal(got, want) {
 					t.Errorf("%s%s:\ngot  %q\nwant %q", target, bound, got, want)
@@ -123,7 +93,7 @@ func TestPagesShowOneSnapshot(t *testing.T) {
 		}
 		// With four groups most of these are in a group that is behind the index.
 		for _, key := range []string{"/a/z", "/d/x", "/_g/x"} {
-			index = setKey(t, b, "/c", "later")
+			index = apitest.SetKey(t, b, "/c", "later")
 			resp, _ := apitest.Request(t, address, "GET", fmt.Sprint("/v2/keys", key, "?atIndex=", index), "")
 			if got := resp.Header.Get("X-Etcd-Index"); resp.StatusCode != http.StatusOK || got != fmt.Sprint(index) {
 				t.Errorf("%s at %d: %s at %s", key, index, resp.Status, got)

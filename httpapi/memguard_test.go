@@ -32,8 +32,8 @@ func TestWaitersAreRejectedWithoutMemory(t *testing.T) {
 		const heap, cause = 16 << 20, "no memory for more waiting clients"
 		config := withHeap(heap)
 		address := apitest.Serve(t, apitest.V3Node(t), config)
-		settings := settingsPoll(t, address, "")
-		waiting := beginPoll(t, address, settings)
+		settings := apitest.SettingsPoll(t, address, "")
+		waiting := apitest.BeginPoll(t, address, settings)
 		established := apitest.DialGRPC(t, address)
 		stream := established.WatchKey(t.Context())
 
@@ -46,7 +46,7 @@ func TestWaitersAreRejectedWithoutMemory(t *testing.T) {
 				t.Fatalf("%s: got %+v, %v", line, resp, err)
 			}
 		}
-		beginPoll(t, address, "/v2/keys/k?wait=true&stream=true&maxStale=10s", "Accept: text/event-stream")(200, cause)
+		apitest.BeginPoll(t, address, "/v2/keys/k?wait=true&stream=true&maxStale=10s", "Accept: text/event-stream")(200, cause)
 		late := apitest.DialGRPC(t, address)
 		if err := late.GetKey(); err != nil {
 			t.Fatalf("a call that does not wait: %v", err)
@@ -96,13 +96,13 @@ func TestClientsReturnTheirMemory(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		address := apitest.Serve(t, apitest.V3Node(t), withHeap(160<<10))
-		settings := settingsPoll(t, address, "")
+		settings := apitest.SettingsPoll(t, address, "")
 		for range 30 {
 			c := apitest.DialGRPC(t, address)
 			c.WatchKey(t.Context())
 			_ = c.Close()
-			beginPoll(t, address, settings+"&timeout=100ms", "Connection: close")(200, "")
-			beginPoll(t, address, settings+"&timeout=100ms")(200, "")
+			apitest.BeginPoll(t, address, settings+"&timeout=100ms", "Connection: close")(200, "")
+			apitest.BeginPoll(t, address, settings+"&timeout=100ms")(200, "")
 		}
 	})
 }
@@ -113,9 +113,9 @@ func TestSettingsWaitersAreParked(t *testing.T) {
 	simtest.Run(t, func(t *testing.T) {
 		m := newMember(t)
 		address := apitest.Serve(t, m, withHeap(4<<20))
-		target := settingsPoll(t, address, "")
+		target := apitest.SettingsPoll(t, address, "")
 		for range 300 { // more than are resumed at a time; they never read
-			beginPoll(t, address, target)
+			apitest.BeginPoll(t, address, target)
 		}
 		const last = "GET /version HTTP/1.1\r\nHost: witan\r\nConnection: close\r\n\r\n"
 		responses := map[*apitest.RawConn]int{}
@@ -166,10 +166,10 @@ func TestAuditedSettingsWaitersAreParked(t *testing.T) {
 		m, config := newMember(t), withHeap(4<<20)
 		config.Audit = trail
 		address := apitest.Serve(t, m, config)
-		target := settingsPoll(t, address, "")
+		target := apitest.SettingsPoll(t, address, "")
 		var waiting []func(int, string)
 		for range waiters {
-			waiting = append(waiting, beginPoll(t, address, target))
+			waiting = append(waiting, apitest.BeginPoll(t, address, target))
 		}
 
 		leaver := apitest.OpenConn(t, address)
@@ -193,11 +193,11 @@ func TestOptionalStreamsLeaveMemoryForPolls(t *testing.T) {
 		m := newMember(t)
 		address := apitest.Serve(t, m, withHeap(3<<19))
 		for range clients {
-			beginPoll(t, address, "/v2/keys/k?wait=true&stream=true&maxStale=10s", "Accept: text/event-stream", "X-Witan-Fallback: poll")
+			apitest.BeginPoll(t, address, "/v2/keys/k?wait=true&stream=true&maxStale=10s", "Accept: text/event-stream", "X-Witan-Fallback: poll")
 		}
 		var polls []func(int, string)
 		for range clients {
-			polls = append(polls, beginPoll(t, address, "/v2/keys/k?wait=true"))
+			polls = append(polls, apitest.BeginPoll(t, address, "/v2/keys/k?wait=true"))
 		}
 		set(m, "/k", "new")
 		for _, expect := range polls {

@@ -52,7 +52,7 @@ func onFullServers(t *testing.T, test func(*testing.T, fullServer)) {
 				case "member":
 					s.address = apitest.Serve(t, node, s.config)
 				case "member behind a gateway":
-					s.address = serveGateway(t, apitest.Serve(t, node, s.config), 0)
+					s.address = apitest.ServeGateway(t, apitest.Serve(t, node, s.config))
 				case "gateway":
 					s.gateway = true
 					s.address = apitest.ServeGatewayWith(t, gateway.Config{Admission: s.config.Admission}, "http://"+apitest.Serve(t, node, httpapi.Config{}))

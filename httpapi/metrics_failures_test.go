@@ -22,7 +22,7 @@ func TestClientsCauseNoServerErrors(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		member := apitest.Serve(t, apitest.V3Node(t), httpapi.Config{})
-		gateway := serveGateway(t, member, 0)
+		gateway := apitest.ServeGateway(t, member)
 		apitest.Expect(t, member, "POST /v2/elections/e?ttl=600", "leader", http.StatusCreated, "")
 		apitest.Expect(t, member, "POST /v2/locks/l?ttl=600", "", http.StatusCreated, "")
 		apitest.Expect(t, member, "POST /v3/lock/lock", `{"name":"bA=="}`, http.StatusOK, "")

@@ -34,14 +34,8 @@ func memberAndGateway(t *testing.T, grace time.Duration) []frontend {
 	c := httpapi.Config{BodyGrace: grace, CORS: []string{"http://page"}}
 	return []frontend{
 		{"member", apitest.Serve(t, direct, c), direct},
-		{"gateway", serveGateway(t, apitest.Serve(t, behind, c), grace), behind},
+		{"gateway", apitest.ServeGatewayWith(t, gateway.Config{BodyGrace: grace}, "http://"+apitest.Serve(t, behind, c)), behind},
 	}
-}
-
-// serveGateway starts a gateway in front of one member, and returns its address.
-func serveGateway(t *testing.T, member string, grace time.Duration) string {
-	t.Helper()
-	return apitest.ServeGatewayWith(t, gateway.Config{BodyGrace: grace}, "http://"+member)
 }
 
 // sendRaw sends text, half-closes the connection, and returns the whole response.

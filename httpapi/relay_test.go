@@ -29,7 +29,7 @@ func relayed(t *testing.T, address string) *apitest.GRPCClient {
 // Calls and other requests share a connection of either version.
 func testRelay(t *testing.T, node *cluster.Node) {
 	member := apitest.Serve(t, node, httpapi.Config{})
-	for _, address := range []string{member, serveGateway(t, member, 0)} {
+	for _, address := range []string{member, apitest.ServeGateway(t, member)} {
 		for version := 1; version <= 2; version++ {
 			c, large := apitest.NewProxyClient(t, "http://"+address, version), strings.Repeat("v", 300<<10)
 			c.Call(pb.KV_Put_FullMethodName, &pb.PutRequest{Key: []byte("relay//a"), Value: []byte(large)}, "code 0", "Via", "2 proxy")

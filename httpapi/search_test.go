@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 )
 
 // A long glob on long keys can take seconds while it reads little.
@@ -14,7 +15,7 @@ func TestGlobCountsAsWork(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
 	for i := range 4 {
-		setKey(t, m, fmt.Sprint("/", i, strings.Repeat("a", 30_000)), "")
+		apitest.SetKey(t, m, fmt.Sprint("/", i, strings.Repeat("a", 30_000)), "")
 	}
 	h := httpapi.NewServer(m, httpapi.Config{}).Handler()
 	for length, endsEarly := range map[int]bool{10: false, 1000: true} {

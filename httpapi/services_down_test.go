@@ -28,7 +28,7 @@ func onInstanceRoutes(t *testing.T, parts map[string]func(instanceRoutes)) {
 		t.Run(name, func(t *testing.T) {
 			simtest.Run(t, func(t *testing.T) {
 				m := &racedMember{Node: clustertest.Start(t, clustertest.Options{Groups: 2}).Nodes[0]}
-				part(instanceRoutes{t, m, serveGateway(t, apitest.Serve(t, m, httpapi.Config{}), 0)})
+				part(instanceRoutes{t, m, apitest.ServeGateway(t, apitest.Serve(t, m, httpapi.Config{}))})
 			})
 		})
 	}
@@ -201,7 +201,7 @@ func (x instanceRoutes) limitOfRecords() {
 
 func (x instanceRoutes) permanentInstances() {
 	const permanent = `"meta":{},"api"`
-	setKey(x.t, x.member, "/services/db/1", "a:1")
+	apitest.SetKey(x.t, x.member, "/services/db/1", "a:1")
 	x.expect("PUT db/1", "a:1", 200, permanent)
 	x.expect("PUT db/1", "b:1", 200, permanent)
 	x.expect("PUT db/1/down", `{"reason":"sick"}`, 200, "")
@@ -210,7 +210,7 @@ func (x instanceRoutes) permanentInstances() {
 	x.expect("PUT db/1", "b:1", 200, `"ttl":15`)
 
 	// A member that lags still sees the TTL.
-	x.member.copyAt.Store(setKey(x.t, x.member, "/services/db/1", "b:1") - 1)
+	x.member.copyAt.Store(apitest.SetKey(x.t, x.member, "/services/db/1", "b:1") - 1)
 	x.expect("PUT db/1", "b:1", 200, permanent)
 }
 
@@ -262,7 +262,7 @@ func TestExpiryIsRecordedAcrossAChangeOfLeader(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3})
-		setKey(t, c.Nodes[0], "/elected", "")
+		apitest.SetKey(t, c.Nodes[0], "/elected", "")
 		leader := slices.IndexFunc(c.Nodes, func(n *cluster.Node) bool { return n.Status().Leader == n.Status().ID })
 		apitest.Serve(t, mutedMember{c.Nodes[leader]}, httpapi.Config{})
 		apitest.Serve(t, c.Nodes[(leader+1)%3], httpapi.Config{})

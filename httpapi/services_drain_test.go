@@ -172,7 +172,7 @@ func (x instanceRoutes) rejectedRegistry() {
 func (x instanceRoutes) drainOfMany() {
 	const n = 450 // more than one batch has
 	for i := range n {
-		setKey(x.t, x.member, fmt.Sprint("/services/web/a:", i+1), "")
+		apitest.SetKey(x.t, x.member, fmt.Sprint("/services/web/a:", i+1), "")
 	}
 	for _, step := range []struct {
 		method, body string

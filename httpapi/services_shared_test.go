@@ -67,7 +67,7 @@ func TestFollowersShareOneRead(t *testing.T) {
 			var checks []func()
 			for range 10 {
 				for form, want := range forms {
-					expect := beginPoll(t, address, "/v2/services"+form+wait)
+					expect := apitest.BeginPoll(t, address, "/v2/services"+form+wait)
 					checks = append(checks, func() { expect(200, want) })
 				}
 			}
@@ -131,8 +131,8 @@ func TestSharedListsKeepToTheirRights(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		m := apitest.StartTwoAPIs(t)
-		setKey(t, m, "/services/app/a", "h:1")
-		setKey(t, m, "/services/db/a", "h:1")
+		apitest.SetKey(t, m, "/services/app/a", "h:1")
+		apitest.SetKey(t, m, "/services/db/a", "h:1")
 		address := apitest.Serve(t, m, httpapi.Config{})
 		m.SetAuth(true, false)
 		for _, c := range [][2]string{{"root:pw", ":app/a :db/a"}, {"app:pw", ":app/a"}, {"root:pw", ":app/a :db/a"}} {
@@ -151,7 +151,7 @@ func TestSharedReadsWaitForMemory(t *testing.T) {
 		m.apply(batchOfSets("/services/web", 500, strings.Repeat("h", 200)+":1"))
 		set(m, "/services/db/a", "h:1")
 		release := s.HoldMemory()
-		list, settings := beginPoll(t, address, "/v2/services/web"), beginPoll(t, address, "/v2/settings/services/web")
+		list, settings := apitest.BeginPoll(t, address, "/v2/services/web"), apitest.BeginPoll(t, address, "/v2/settings/services/web")
 		apitest.Expect(t, address, "GET /v2/services/db", "", 200, `"id":"a"`) // they hold no slot, and a small list needs no budget
 		time.Sleep(time.Second)
 		set(m, "/services/web/new", "h:2")

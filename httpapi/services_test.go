@@ -96,10 +96,10 @@ func TestServices(t *testing.T) {
 
 func TestServicesLongPollAndPermissions(t *testing.T) {
 	t.Parallel()
-	onGroups(t, func(t *testing.T, b httpapi.Backend, address string) {
+	apitest.OnGroups(t, func(t *testing.T, b httpapi.Backend, address string) {
 		user := apitest.Basic("app:pw")
 		apitest.AddUser(t, b, "app", "/services/web/*", "")
-		setKey(t, b, "/services/db/a", "db:1")
+		apitest.SetKey(t, b, "/services/db/a", "db:1")
 		apitest.EnableAuth(t, b)
 		for _, target := range []string{"/v2/services/db", "/v2/services/db?wait=true", "/v2/services/none"} {
 			if resp, _ := apitest.Request(t, address, "GET", target, "", user); resp.StatusCode != http.StatusUnauthorized {
@@ -124,15 +124,15 @@ func TestServicesLongPollAndPermissions(t *testing.T) {
 				t.Errorf("got %q, want %q", got, want)
 			}
 		}
-		expectAfter("200 web: a", func() { setKey(t, b, "/services/web/a", "a:1") })
+		expectAfter("200 web: a", func() { apitest.SetKey(t, b, "/services/web/a", "a:1") })
 		expectAfter("200 web: a b", func() {
 			for _, form := range []string{"refresh=true&ttl=600", "ttl=600&value=" + url.QueryEscape("a:1")} { // heartbeats
 				apitest.Request(t, address, "PUT", "/v2/keys/services/web/a", form, apitest.Basic("root:pw"))
 			}
-			setKey(t, b, "/services/db/b", "not readable")
-			setKey(t, b, "/services/web/_hidden", "")
+			apitest.SetKey(t, b, "/services/db/b", "not readable")
+			apitest.SetKey(t, b, "/services/web/_hidden", "")
 			apitest.AddUser(t, b, "other", "/*", "")
-			setKey(t, b, "/services/web/b", "b:1")
+			apitest.SetKey(t, b, "/services/web/b", "b:1")
 		})
 		if l, got := listServices(t, address, "wait=true&timeout=1ms", user); got != "web: a b" || l.Services[0].Instances[0].TTL == 0 {
 			t.Errorf("after the timeout: %+v", l)
@@ -173,10 +173,10 @@ func TestServicesLongPollIsAWatchAndEndsWithTheServer(t *testing.T) {
 
 func TestServicesPartialList(t *testing.T) {
 	t.Parallel()
-	onGroups(t, func(t *testing.T, b httpapi.Backend, address string) {
-		setKey(t, b, "/services/db/a", "db:1")
+	apitest.OnGroups(t, func(t *testing.T, b httpapi.Backend, address string) {
+		apitest.SetKey(t, b, "/services/db/a", "db:1")
 		last, _ := listServices(t, address, "")
-		setKey(t, b, "/services/web/a", "a:1")
+		apitest.SetKey(t, b, "/services/web/a", "a:1")
 		index, view := fmt.Sprint("&waitIndex=", last.Index+1), "&view="+last.View
 		for query, want := range map[string]string{
 			index + view:                 "true web: a",

@@ -58,7 +58,7 @@ func TestServicesOfBothAPIsUnderAuth(t *testing.T) {
 	m.SetUnified(true)
 	space := apitest.AwaitV3(t, m.Node)
 	for _, key := range []string{"app/a", "app/c", "db/a"} {
-		setKey(t, m, "/services/"+key, "h:2")
+		apitest.SetKey(t, m, "/services/"+key, "h:2")
 	}
 	for _, key := range []string{"/app/a", "/app/b/deep", "/app-2/\xff", "/app/_hidden", "/_hidden/a", "0", "/db/b"} {
 		putService(t, space, key, `{"address":"h:3"}`, 0)

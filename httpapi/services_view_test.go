@@ -39,10 +39,10 @@ func TestServicesCanBeFollowedWithViewAlone(t *testing.T) {
 			}
 			view = last.View
 		}
-		setKey(t, node, "/services/web/a", "a:1")
+		apitest.SetKey(t, node, "/services/web/a", "a:1")
 		expect("v2:web/a", true) // the loop starts with an empty view
 		expect("v2:web/a", false)
-		setKey(t, node, "/services/web/b", "b:1")
+		apitest.SetKey(t, node, "/services/web/b", "b:1")
 		expect("v2:web/a v2:web/b", true)
 		apitest.Expect(t, member, "DELETE /v2/keys/services/web/a", "", 200, "")
 		expect("v2:web/b", true)
@@ -64,7 +64,7 @@ func TestServicesCanBeFollowedWithViewAlone(t *testing.T) {
 		if !regexp.MustCompile(`^\w+\.\w+$`).MatchString(old.View) {
 			t.Errorf("the view after a poll with waitIndex is %q", old.View)
 		}
-		setKey(t, node, "/services/web/d", "d:1")
+		apitest.SetKey(t, node, "/services/web/d", "d:1")
 		view = old.View
 		expect("v3:web/c v2:web/d", true)
 
@@ -77,17 +77,17 @@ func TestServicesCanBeFollowedWithViewAlone(t *testing.T) {
 		user = []string{apitest.Basic("app:pw")}
 		expect("v3:web/c v2:web/d", true)
 		expect("v3:web/c v2:web/d", false)
-		setKey(t, node, "/services/web/e", "e:1")
+		apitest.SetKey(t, node, "/services/web/e", "e:1")
 		expect("v3:web/c v2:web/d v2:web/e", true)
 	})
 }
 
 func TestServicesPreferWaitIndexToView(t *testing.T) {
 	t.Parallel()
-	onGroups(t, func(t *testing.T, b httpapi.Backend, address string) {
+	apitest.OnGroups(t, func(t *testing.T, b httpapi.Backend, address string) {
 		const timeout = 8 * time.Second
 		old, _ := listServices(t, address, "")
-		setKey(t, b, "/services/web/a", "a:1")
+		apitest.SetKey(t, b, "/services/web/a", "a:1")
 		now, _ := listServices(t, address, "")
 		withoutIndex := strings.Split(now.View, "-")[0]
 		for query, wakes := range map[string]bool{

@@ -61,7 +61,7 @@ func TestServiceWrites(t *testing.T) {
 	simtest.Run(t, func(t *testing.T) {
 		m := &racedMember{Node: clustertest.Start(t, clustertest.Options{Groups: 2}).Nodes[0]}
 		direct := apitest.Serve(t, m, httpapi.Config{MaxValueBytes: 1000})
-		x := instanceRoutes{t, m, serveGateway(t, direct, 0)}
+		x := instanceRoutes{t, m, apitest.ServeGateway(t, direct)}
 		x.lifeOfAnInstance()
 		x.badInput()
 		x.races()
@@ -115,7 +115,7 @@ func (x instanceRoutes) lifeOfAnInstance() {
 }
 
 func (x instanceRoutes) badInput() {
-	before := setKey(x.t, x.member, "/services/web/a", "a:1")
+	before := apitest.SetKey(x.t, x.member, "/services/web/a", "a:1")
 	for _, method := range []string{"PUT", "PATCH", "DELETE"} {
 		body := map[string]string{"PUT": "b:1", "PATCH": `{"weight":0}`}[method]
 		for _, path := range []string{
@@ -158,10 +158,10 @@ func (x instanceRoutes) races() {
 	x.expect("PATCH web/raced", `{"weight":2}`, 200, `"ttl":600,`)
 	before(renew)
 	x.expect("PATCH web/raced", `{"weight":3}`, 200, `"weight":3,"tags":[],"meta":{},"ttl":600,`)
-	before(sync.OnceFunc(func() { setKey(x.t, m.Node, key, `{"weight":0}`) }))
+	before(sync.OnceFunc(func() { apitest.SetKey(x.t, m.Node, key, `{"weight":0}`) }))
 	x.expect("PUT web/raced", "b:1", 200, `"address":"b:1","host":"b","port":1,"weight":0`)
 
-	m.copyAt.Store(setKey(x.t, m.Node, key, "a:1"))
+	m.copyAt.Store(apitest.SetKey(x.t, m.Node, key, "a:1"))
 	x.expect("PATCH web/raced", `{"weight":0}`, 200, `"weight":0`)
 	x.expect("PUT web/raced", "a:1", 200, `"weight":0`)
 	x.expect("PATCH web/raced", `{"weight":1}`, 200, "") // no change, by the copy
@@ -208,11 +208,11 @@ func (x instanceRoutes) otherKeys() {
 	x.expect("PUT web/v3", "c:1", 409, "v3 key")
 	x.expect("PATCH web/v3", `{"weight":0}`, 409, "v3 key")
 	x.expect("DELETE web/v3", "", 409, "v3 key")
-	setKey(x.t, x.member, "/services/web/v3", "both:1")
+	apitest.SetKey(x.t, x.member, "/services/web/v3", "both:1")
 	x.expect("DELETE web/v3", "", 200, "both:1")
 
 	for _, key := range []string{"web/bad", "web/worse", "web/dir/deep", "value"} {
-		setKey(x.t, x.member, "/services/"+key, "{")
+		apitest.SetKey(x.t, x.member, "/services/"+key, "{")
 	}
 	x.expect("GET web/bad", "", 404, "not valid JSON")
 	x.expect("PATCH web/bad", `{"weight":0}`, 404, "not valid JSON")

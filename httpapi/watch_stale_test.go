@@ -23,24 +23,24 @@ func TestCutOffMemberTellsItsWaiters(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3})
 		cutOff := func() { simtest.Partition([]*simtest.Host{c.Host(0)}, []*simtest.Host{c.Host(1), c.Host(2)}) }
 		address, other := apitest.ServeMember(t, c, 0, httpapi.Config{}), apitest.ServeMember(t, c, 1, httpapi.Config{})
-		setKey(t, c.Nodes[1], "/app/k", "old")
-		settings := settingsPoll(t, other, "old")
+		apitest.SetKey(t, c.Nodes[1], "/app/k", "old")
+		settings := apitest.SettingsPoll(t, other, "old")
 		const key, events = "/v2/keys/app/k?wait=true", "/v2/events?prefix=/app&wait=true"
-		stream := beginPoll(t, address, key+"&maxStale=2s&heartbeat=4s", apitest.AcceptEvents)
-		beginPoll(t, address, key+"&maxStale=2s&timeout=5s")(204, "")
+		stream := apitest.BeginPoll(t, address, key+"&maxStale=2s&heartbeat=4s", apitest.AcceptEvents)
+		apitest.BeginPoll(t, address, key+"&maxStale=2s&timeout=5s")(204, "")
 
 		var told []func(int, string)
 		for _, target := range []string{settings + "&timeout=1s", settings + "&maxStale=2s", key + "&maxStale=2s", events + "&maxStale=2s"} {
-			told = append(told, beginPoll(t, address, target))
+			told = append(told, apitest.BeginPoll(t, address, target))
 		}
-		unasked := beginPoll(t, address, settings)
+		unasked := apitest.BeginPoll(t, address, settings)
 		cutOff()
 		unasked(503, "has reached no quorum for 15s")
 		for _, expect := range told {
 			expect(503, "ask another member")
 		}
 		stream(200, "heartbeat") // and has ended
-		setKey(t, c.Nodes[1], "/app/k", "new")
+		apitest.SetKey(t, c.Nodes[1], "/app/k", "new")
 		for target, status := range map[string]int{
 			"/v2/settings/app": 503, "/v2/settings/app?maxStale=1h": 200, "/v2/keys/app/k?maxStale=2s": 503, key + "&stream=true&maxStale=2s": 503,
 			key + "&timeout=10ms": 204, events + "&timeout=10ms&maxStale=0": 200,
@@ -49,7 +49,7 @@ func TestCutOffMemberTellsItsWaiters(t *testing.T) {
 		}
 
 		// A member that is behind does not offer its older state as a change.
-		expect := beginPoll(t, address, settingsPoll(t, other, "new")+"&timeout=1s")
+		expect := apitest.BeginPoll(t, address, apitest.SettingsPoll(t, other, "new")+"&timeout=1s")
 		simtest.Of(t).Heal()
 		expect(200, "new")
 
@@ -65,11 +65,11 @@ func TestCutOffMemberStopsListingServices(t *testing.T) {
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3})
 		address := apitest.ServeMember(t, c, 0, httpapi.Config{})
-		setKey(t, c.Nodes[0], "/services/db/1", "db:1")
+		apitest.SetKey(t, c.Nodes[0], "/services/db/1", "db:1")
 
 		// The default shortens no wait on a healthy member.
 		begun := time.Now()
-		beginPoll(t, address, "/v2/services?wait=true&timeout=40s")(200, "db:1")
+		apitest.BeginPoll(t, address, "/v2/services?wait=true&timeout=40s")(200, "db:1")
 		if waited := time.Since(begun); waited < 40*time.Second {
 			t.Errorf("the wait ended after %s", waited)
 		}
@@ -82,7 +82,7 @@ func TestCutOffMemberStopsListingServices(t *testing.T) {
 		for _, target := range reads {
 			apitest.Expect(t, address, "GET "+target, "", 200, "db:1")
 		}
-		beginPoll(t, address, "/v2/services?wait=true")(503, "maxStale=0")
+		apitest.BeginPoll(t, address, "/v2/services?wait=true")(503, "maxStale=0")
 		for _, target := range reads {
 			apitest.Expect(t, address, "GET "+target, "", 503, "within maxStale (15s)")
 		}
@@ -104,8 +104,8 @@ func TestCutOffMemberTellsItsV3Waiters(t *testing.T) {
 			return resp.StatusCode == http.StatusNoContent
 		}
 		poll.Until(t, "a wait outlasts maxStale", served)
-		stream := beginPoll(t, address, strict, apitest.AcceptEvents)
-		console := beginPoll(t, address, plain+"&timeout=25s", "Grpc-Metadata-hasleader: true")
+		stream := apitest.BeginPoll(t, address, strict, apitest.AcceptEvents)
+		console := apitest.BeginPoll(t, address, plain+"&timeout=25s", "Grpc-Metadata-hasleader: true")
 		simtest.Partition([]*simtest.Host{c.Host(0)}, []*simtest.Host{c.Host(1), c.Host(2)})
 		if h, _ := apitest.Expect(t, address, "GET "+plain+"&maxStale=5s", "", 503, "within maxStale (5s)"); h.Get("Retry-After") != "" {
 			t.Error("a gateway would repeat a wait that has begun without a revision")

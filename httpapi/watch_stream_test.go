@@ -34,14 +34,14 @@ func readThrough(t *testing.T, r *bufio.Reader, text string) string {
 
 func TestEventPagesMissAndRepeatNothing(t *testing.T) {
 	t.Parallel()
-	onGroups(t, func(t *testing.T, b httpapi.Backend, address string) {
+	apitest.OnGroups(t, func(t *testing.T, b httpapi.Backend, address string) {
 		stream := apitest.OpenStream(t, address, "/v2/keys/?wait=true&recursive=true&hidden=true", apitest.AcceptEvents)
 		var want, got []uint64
 		var page pageBody
 		for i := 0; i < 20 || len(got) < len(want); i++ {
 			if i < 20 {
-				setKey(t, b, fmt.Sprintf("/d%d/_hidden", i), "v")
-				want = append(want, setKey(t, b, fmt.Sprintf("/d%d/k", i), "v"))
+				apitest.SetKey(t, b, fmt.Sprintf("/d%d/_hidden", i), "v")
+				want = append(want, apitest.SetKey(t, b, fmt.Sprintf("/d%d/k", i), "v"))
 			}
 			if i%4 == 0 {
 				page, _ = getPage(t, address, fmt.Sprint("/v2/events?wait=true&limit=3&since=", page.Index+1))
@@ -61,8 +61,8 @@ func TestEventPagesMissAndRepeatNothing(t *testing.T) {
 
 func TestWaitsEndWithTheWrite(t *testing.T) {
 	t.Parallel()
-	onGroups(t, func(t *testing.T, b httpapi.Backend, address string) {
-		next := setKey(t, b, "/a", "old") + 1
+	apitest.OnGroups(t, func(t *testing.T, b httpapi.Backend, address string) {
+		next := apitest.SetKey(t, b, "/a", "old") + 1
 		var waiting []*apitest.RawConn
 		for _, target := range []string{"/v2/keys/a?minIndex=", "/v2/keys/a?wait=true&waitIndex=", "/v2/events?prefix=/a&wait=true&since="} {
 			c := apitest.OpenConn(t, address)
@@ -70,7 +70,7 @@ func TestWaitsEndWithTheWrite(t *testing.T) {
 			waiting = append(waiting, c)
 		}
 		poll.Until(t, "two watchers wait", func() bool { return b.Status().Watchers == 2 })
-		setKey(t, b, "/a", "new")
+		apitest.SetKey(t, b, "/a", "new")
 		for _, c := range waiting {
 			readThrough(t, c.Reader, `"node":{"key":"/a","value":"new"`)
 		}

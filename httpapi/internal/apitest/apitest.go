@@ -86,6 +86,12 @@ func RunOn(tb testing.TB, s Listening, l net.Listener) (address string) {
 	return l.Addr().String()
 }
 
+// ServeGateway starts a gateway in front of the member at an address, and returns its own.
+func ServeGateway(t *testing.T, member string) string {
+	t.Helper()
+	return ServeGatewayWith(t, gateway.Config{}, "http://"+member)
+}
+
 // ServeGatewayWith starts a gateway in front of the members with these client URLs, and returns its address.
 func ServeGatewayWith(t *testing.T, c gateway.Config, urls ...string) string {
 	t.Helper()

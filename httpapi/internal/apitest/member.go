@@ -1,12 +1,15 @@
 package apitest
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/internal/testutil/simtest"
+	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/v3kv"
 )
 
@@ -49,6 +52,35 @@ func RunPartsInRealTime(t *testing.T, start func(*testing.T) *cluster.Node, all 
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			part(t, start(t))
+		})
+	}
+}
+
+// SetKey writes through the backend and returns the index of the change.
+func SetKey(t *testing.T, b httpapi.Backend, key, value string) uint64 {
+	t.Helper()
+	a, err := b.Do(t.Context(), store.Command{Op: store.OpSet, Key: store.ParseKey(key), Value: value}, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return a.Event.Index
+}
+
+// OnGroups runs a test in simulated time through a gateway, on a member with one group and one with four.
+// Under -short it runs once, with two.
+func OnGroups(t *testing.T, test func(t *testing.T, b httpapi.Backend, address string)) {
+	t.Helper()
+	counts := []int{1, 4}
+	if testing.Short() {
+		counts = []int{2}
+	}
+	for _, groups := range counts {
+		t.Run(fmt.Sprint(groups, " groups"), func(t *testing.T) {
+			t.Parallel()
+			simtest.Run(t, func(t *testing.T) {
+				c := clustertest.Start(t, clustertest.Options{Groups: groups})
+				test(t, c.Nodes[0], ServeGateway(t, ServeMember(t, c, 0, httpapi.Config{})))
+			})
 		})
 	}
 }

@@ -1,4 +1,4 @@
-package httpapi_test
+package v2api_test
 
 import (
 	"fmt"
