@@ -12,12 +12,14 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/rs/zerolog"
 	"go.uber.org/goleak"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/testutil/freeport"
 	"github.com/witan-kv/witan/internal/testutil/poll"
@@ -373,4 +375,29 @@ func TestEveryRouteIsTested(t *testing.T) {
 			t.Errorf("nobody asks for %s", route.Pattern)
 		}
 	}
+}
+
+func TestServicesLongPollIsAWatchAndEndsWithTheServer(t *testing.T) {
+	t.Parallel()
+	server := httpapi.NewServer(newMember(t), httpapi.Config{Admission: admission.Limits{Watches: 1}})
+	statuses := make(chan int, 2)
+	for range 2 {
+		go func() { statuses <- direct(server.Handler(), "GET", "/v2/services/web?wait=true", "").Code }()
+	}
+	expect := func(want int) {
+		t.Helper()
+		select {
+		case got := <-statuses:
+			if got != want {
+				t.Errorf("status %d, want %d", got, want)
+			}
+		case <-time.After(time.Minute):
+			t.Fatalf("no status %d", want)
+		}
+	}
+	expect(http.StatusServiceUnavailable)
+	if err := server.Close(t.Context()); err != nil {
+		t.Error(err)
+	}
+	expect(http.StatusOK)
 }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
-	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/internal/testutil/simtest"
@@ -54,9 +53,9 @@ func TestFollowersShareOneRead(t *testing.T) {
 		// Each form costs one read after a change in either API, and has its own response.
 		for id, change := range map[string]func(){
 			"v2": func() { register("/web/v2", "h:2") },
-			"v3": func() { putService(t, space, "/web/v3", `{"address":"h:3"}`, 0) },
+			"v3": func() { apitest.PutService(t, space, "/web/v3", `{"address":"h:3"}`, 0) },
 		} {
-			l, _ := listBothAPIs(t, address, "")
+			l, _ := apitest.ListBothAPIs(t, address, "")
 			view, next := service.SplitView(l.View)
 			wait := fmt.Sprintf("wait=true&waitIndex=%d&view=%s", next, view)
 			forms := map[string]string{
@@ -85,7 +84,7 @@ func TestFollowersShareOneRead(t *testing.T) {
 			if id == "v2" {
 				register("/web/v2-later", "h:2")
 			} else {
-				putService(t, space, "/web/v3-later", `{"address":"h:3"}`, 0)
+				apitest.PutService(t, space, "/web/v3-later", `{"address":"h:3"}`, 0)
 			}
 			apitest.Expect(t, address, "GET /v2/services/web?"+wait, "", 200, id+"-later")
 			time.Sleep(time.Second)
@@ -122,23 +121,6 @@ func TestFollowersShareOneRead(t *testing.T) {
 		time.Sleep(time.Minute)
 		if reads := node.reads.Load(); reads > 5 || s.MemoryUsed() != 0 {
 			t.Errorf("50 clients that have left took %d reads, and hold %d bytes", reads, s.MemoryUsed())
-		}
-	})
-}
-
-// The list of a long poll is kept for a moment, and must not reach a caller with other rights.
-func TestSharedListsKeepToTheirRights(t *testing.T) {
-	t.Parallel()
-	simtest.Run(t, func(t *testing.T) {
-		m := apitest.StartTwoAPIs(t)
-		apitest.SetKey(t, m, "/services/app/a", "h:1")
-		apitest.SetKey(t, m, "/services/db/a", "h:1")
-		address := apitest.Serve(t, m, httpapi.Config{})
-		m.SetAuth(true, false)
-		for _, c := range [][2]string{{"root:pw", ":app/a :db/a"}, {"app:pw", ":app/a"}, {"root:pw", ":app/a :db/a"}} {
-			if _, got := listBothAPIs(t, address, "?wait=true&timeout=1ms", apitest.Basic(c[0])); strings.ReplaceAll(got, "v2", "") != c[1] {
-				t.Errorf("%s got %s, want %s", c[0], got, c[1])
-			}
 		}
 	})
 }

@@ -1,4 +1,4 @@
-package httpapi_test
+package services_test
 
 import (
 	"encoding/json"
@@ -7,11 +7,10 @@ import (
 	"net/url"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/v2auth"
 	"github.com/witan-kv/witan/httpapi"
-	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/service"
 )
@@ -42,7 +41,10 @@ func summarizeServices(l service.Listing) string {
 
 func TestServices(t *testing.T) {
 	t.Parallel()
-	m := newMember(t)
+	c := clustertest.Prepare(t, clustertest.Options{})
+	c.Config(0).MaxClusterVersion = 1 // without v3, so that no response names an API
+	c.Restart(0)
+	m := c.Nodes[0]
 	address := apitest.Serve(t, m, httpapi.Config{})
 	if _, body := apitest.Request(t, address, "GET", "/v2/services?format=prometheus", ""); body != "[]\n" {
 		t.Errorf("targets without /services: %s", body)
@@ -58,7 +60,7 @@ func TestServices(t *testing.T) {
 		{"_hidden/a", "e:1"},
 		{"value", "f:1"},
 	} {
-		set(m, "/services/"+entry[0], entry[1])
+		apitest.SetKey(t, m, "/services/"+entry[0], entry[1])
 	}
 	const skipped = " !/services/value !/services/web/bad !/services/web/dir !/services/web/huge"
 	for query, want := range map[string]string{"": "web: a b web-2: socket", "tag=X": "web: a b", "tag=x&tag=y": "web: a"} {
@@ -144,31 +146,6 @@ func TestServicesLongPollAndPermissions(t *testing.T) {
 		})
 		expectAfter("401 ", func() { apitest.ChangeAuth(t, b, v2auth.Command{Op: v2auth.OpDeleteRole, Name: "app"}) })
 	})
-}
-
-func TestServicesLongPollIsAWatchAndEndsWithTheServer(t *testing.T) {
-	t.Parallel()
-	server := httpapi.NewServer(newMember(t), httpapi.Config{Admission: admission.Limits{Watches: 1}})
-	statuses := make(chan int, 2)
-	for range 2 {
-		go func() { statuses <- direct(server.Handler(), "GET", "/v2/services/web?wait=true", "").Code }()
-	}
-	expect := func(want int) {
-		t.Helper()
-		select {
-		case got := <-statuses:
-			if got != want {
-				t.Errorf("status %d, want %d", got, want)
-			}
-		case <-time.After(time.Minute):
-			t.Fatalf("no status %d", want)
-		}
-	}
-	expect(http.StatusServiceUnavailable)
-	if err := server.Close(t.Context()); err != nil {
-		t.Error(err)
-	}
-	expect(http.StatusOK)
 }
 
 func TestServicesPartialList(t *testing.T) {

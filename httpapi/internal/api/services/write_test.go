@@ -1,4 +1,4 @@
-package httpapi_test
+package services_test
 
 import (
 	"context"
@@ -203,7 +203,7 @@ func (x instanceRoutes) besideRegistry() {
 
 // otherKeys has the keys that are no instances of v2.
 func (x instanceRoutes) otherKeys() {
-	putService(x.t, apitest.AwaitV3(x.t, x.member.Node), "/web/v3", `{"Addr":"c:1"}`, 0)
+	apitest.PutService(x.t, apitest.AwaitV3(x.t, x.member.Node), "/web/v3", `{"Addr":"c:1"}`, 0)
 	x.expect("GET web/v3", "", 200, `"api":"v3"`)
 	x.expect("PUT web/v3", "c:1", 409, "v3 key")
 	x.expect("PATCH web/v3", `{"weight":0}`, 409, "v3 key")

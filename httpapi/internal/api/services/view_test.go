@@ -1,4 +1,4 @@
-package httpapi_test
+package services_test
 
 import (
 	"fmt"
@@ -33,7 +33,7 @@ func TestServicesCanBeFollowedWithViewAlone(t *testing.T) {
 			t.Helper()
 			addresses[0], addresses[1] = addresses[1], addresses[0]
 			begun := time.Now()
-			last, got := listBothAPIs(t, addresses[0], fmt.Sprintf("/web?wait=true&quorum=true&timeout=%v&view=%s", timeout, view), user...)
+			last, got := apitest.ListBothAPIs(t, addresses[0], fmt.Sprintf("/web?wait=true&quorum=true&timeout=%v&view=%s", timeout, view), user...)
 			if waited := time.Since(begun); got != want || wakes != (waited < timeout) {
 				t.Errorf("with the view %q: got %q after %v, want %q", view, got, waited, want)
 			}
@@ -46,10 +46,10 @@ func TestServicesCanBeFollowedWithViewAlone(t *testing.T) {
 		expect("v2:web/a v2:web/b", true)
 		apitest.Expect(t, member, "DELETE /v2/keys/services/web/a", "", 200, "")
 		expect("v2:web/b", true)
-		putService(t, space, "/web/c", `{"address":"c:1"}`, 0)
+		apitest.PutService(t, space, "/web/c", `{"address":"c:1"}`, 0)
 		expect("v2:web/b v3:web/c", true)
 
-		first, _ := listBothAPIs(t, member, "/web")
+		first, _ := apitest.ListBothAPIs(t, member, "/web")
 		view = first.View
 		expect("v2:web/b v3:web/c", false)
 
@@ -60,7 +60,7 @@ func TestServicesCanBeFollowedWithViewAlone(t *testing.T) {
 		expect("v3:web/c", true)
 
 		// Earlier releases put no index into a view. Responses to waitIndex keep that form, which they understand.
-		old, _ := listBothAPIs(t, member, fmt.Sprintf("/web?wait=true&waitIndex=%d&view=%s", first.Index+1, first.View))
+		old, _ := apitest.ListBothAPIs(t, member, fmt.Sprintf("/web?wait=true&waitIndex=%d&view=%s", first.Index+1, first.View))
 		if !regexp.MustCompile(`^\w+\.\w+$`).MatchString(old.View) {
 			t.Errorf("the view after a poll with waitIndex is %q", old.View)
 		}

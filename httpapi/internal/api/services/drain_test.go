@@ -1,4 +1,4 @@
-package httpapi_test
+package services_test
 
 import (
 	"context"
@@ -89,9 +89,9 @@ func (x instanceRoutes) drainRefusals() {
 	x.request("PUT /v2/drains/fd00::1", `{"force":true}`, 200, "")
 
 	space := apitest.AwaitV3(x.t, x.member.Node)
-	putService(x.t, space, "/web/here", `{"address":"a:2"}`, 0)
+	apitest.PutService(x.t, space, "/web/here", `{"address":"a:2"}`, 0)
 	x.request("PUT /v2/drains/a", "", 409, "no serving instance left")
-	putService(x.t, space, "/web/there", `{"address":"d:2"}`, 0)
+	apitest.PutService(x.t, space, "/web/there", `{"address":"d:2"}`, 0)
 	x.request("PUT /v2/drains/a", "", 409, "still get traffic: /services/web/here;")
 	x.expectStates("db/[fd00::1]:1=0 web/a:1=0 web/b:1=0 web/here=1 web/there=1")
 
@@ -152,7 +152,7 @@ func (x instanceRoutes) rejectedRegistry() {
 		}
 	}
 	x.request("PUT /v2/drains/a", `{"force":true}`, 200, "")
-	putService(x.t, apitest.AwaitV3(x.t, x.member.Node), "/web/a:1", `{"address":"a:1","weight":0}`, 0)
+	apitest.PutService(x.t, apitest.AwaitV3(x.t, x.member.Node), "/web/a:1", `{"address":"a:1","weight":0}`, 0)
 	expectRejection(x.registry("web"), "a:1", "the instance is the v3 key")
 	expectRejection(x.registry("web"), "a:\t2", "without control characters")
 

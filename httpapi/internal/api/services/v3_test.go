@@ -1,7 +1,6 @@
-package httpapi_test
+package services_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"strings"
@@ -15,42 +14,8 @@ import (
 	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/internal/testutil/simtest"
-	"github.com/witan-kv/witan/store/v3kv"
 )
-
-func putService(t *testing.T, space v3kv.Space, key, value string, lease int64) (revision int64) {
-	t.Helper()
-	resp, err := space.Put(t.Context(), &pb.PutRequest{Key: []byte("/services" + key), Value: []byte(value), Lease: lease})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return resp.Header.Revision
-}
-
-// listBothAPIs returns a listing, and its instances and skipped keys with their APIs, or the status of a failure.
-func listBothAPIs(t *testing.T, address, target string, headers ...string) (l service.Listing, line string) {
-	t.Helper()
-	resp, body := apitest.Request(t, address, "GET", "/v2/services"+target, "", headers...)
-	if resp.StatusCode != http.StatusOK {
-		return l, fmt.Sprint(resp.StatusCode)
-	}
-	var one service.Service
-	if json.Unmarshal([]byte(body), &l) != nil || json.Unmarshal([]byte(body), &one) != nil {
-		t.Fatal(body)
-	}
-	var words []string
-	for _, s := range append(l.Services, one) {
-		for _, in := range s.Instances {
-			words = append(words, in.API+":"+s.Name+"/"+in.ID)
-		}
-	}
-	for _, s := range l.Skipped {
-		words = append(words, "!"+s.API+":"+s.Key)
-	}
-	return l, strings.Join(words, " ")
-}
 
 func TestServicesOfBothAPIsUnderAuth(t *testing.T) {
 	t.Parallel()
@@ -61,7 +26,7 @@ func TestServicesOfBothAPIsUnderAuth(t *testing.T) {
 		apitest.SetKey(t, m, "/services/"+key, "h:2")
 	}
 	for _, key := range []string{"/app/a", "/app/b/deep", "/app-2/\xff", "/app/_hidden", "/_hidden/a", "0", "/db/b"} {
-		putService(t, space, key, `{"address":"h:3"}`, 0)
+		apitest.PutService(t, space, key, `{"address":"h:3"}`, 0)
 	}
 	m.ChangeV3(v3auth.Command{Op: v3auth.OpGrantPermission, Role: "app", Permission: v3auth.Permission{Key: []byte("/services/app/a"), Read: true}})
 	at := map[string]string{}
@@ -74,7 +39,7 @@ func TestServicesOfBothAPIsUnderAuth(t *testing.T) {
 		if user != "" {
 			headers = append(headers, apitest.Basic(user))
 		}
-		if _, got := listBothAPIs(t, at[open], target, headers...); got != want {
+		if _, got := apitest.ListBothAPIs(t, at[open], target, headers...); got != want {
 			t.Errorf("unprotected %q, %q as %q:\n got %s\nwant %s", open, target, user, got, want)
 		}
 	}
@@ -113,9 +78,9 @@ func TestServicesOfBothAPIsUnderAuth(t *testing.T) {
 
 	m.SetAuth(false, false)
 	for _, key := range []string{"/", "/db", "/db/", "/db/sub/", "/db2", "//a"} {
-		putService(t, space, key, "", 0)
+		apitest.PutService(t, space, key, "", 0)
 	}
-	putService(t, space, "/db/bad", `{"Addr":""}`, 0)
+	apitest.PutService(t, space, "/db/bad", `{"Addr":""}`, 0)
 	expect("", "/db", "", "v2:db/a v3:db/b !v3:/services/db !v3:/services/db/bad")
 	expect("", "?tag=none", "", "!v3:/services//a !v3:/services/db !v3:/services/db/bad !v3:/services/db2")
 	apitest.Expect(t, at[""], "GET /v2/services/app-2?format=prometheus", "", http.StatusOK, `"__meta_witan_api":"v3"`)
@@ -134,38 +99,38 @@ func TestServicesLongPollMissesNoChangeOfV3(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 2})
 		m, space := apitest.TwoAPIs{Node: c.Nodes[0], T: t}, apitest.AwaitV3(t, c.Nodes[0])
 		members := []string{apitest.ServeMember(t, c, 0, httpapi.Config{}), apitest.ServeMember(t, c, 1, httpapi.Config{})}
-		last, _ := listBothAPIs(t, members[0], "/web")
+		last, _ := apitest.ListBothAPIs(t, members[0], "/web")
 		// Each poll goes to the other member.
 		expect := func(want string, wakes bool) {
 			t.Helper()
 			members[0], members[1] = members[1], members[0]
 			begun := time.Now()
 			var got string
-			last, got = listBothAPIs(t, members[0], fmt.Sprintf("/web?wait=true&timeout=8s&quorum=true&waitIndex=%d&view=%s", last.Index+1, last.View))
+			last, got = apitest.ListBothAPIs(t, members[0], fmt.Sprintf("/web?wait=true&timeout=8s&quorum=true&waitIndex=%d&view=%s", last.Index+1, last.View))
 			if waited := time.Since(begun); got != want || wakes != (waited < 8*time.Second) {
 				t.Errorf("got %q after %v, want %q", got, waited, want)
 			}
 		}
-		putService(t, space, "/web/a", `{"address":"a:1"}`, 0)
+		apitest.PutService(t, space, "/web/a", `{"address":"a:1"}`, 0)
 		time.Sleep(time.Second)
 		expect("v3:web/a", true)
 
 		for _, key := range []string{"/web/a", "/web/_hidden", "/web-2/a", "/db/a"} {
-			putService(t, space, key, `{"address":"a:1"}`, 0)
+			apitest.PutService(t, space, key, `{"address":"a:1"}`, 0)
 		}
 		expect("v3:web/a", false)
 
 		if _, err := space.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{ID: 1, TTL: 3}); err != nil {
 			t.Fatal(err)
 		}
-		putService(t, space, "/web/b", "b:1", 1)
+		apitest.PutService(t, space, "/web/b", "b:1", 1)
 		if expect("v3:web/a v3:web/b", true); !t.Failed() {
 			apitest.Expect(t, members[0], "GET /v2/services/web", "", http.StatusOK, `"ttl":`)
 		}
 		expect("v3:web/a", true) // the lease expires
 
-		putService(t, space, "/web/c", `{"address":"c:1"}`, 0)
-		if _, err := space.Compact(t.Context(), &pb.CompactionRequest{Revision: putService(t, space, "/db/a", "", 0)}); err != nil {
+		apitest.PutService(t, space, "/web/c", `{"address":"c:1"}`, 0)
+		if _, err := space.Compact(t.Context(), &pb.CompactionRequest{Revision: apitest.PutService(t, space, "/db/a", "", 0)}); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
@@ -176,14 +141,31 @@ func TestServicesLongPollMissesNoChangeOfV3(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, lease := range []int64{0, 2, 0} {
-			putService(t, space, "/web/c", "web3", lease)
+			apitest.PutService(t, space, "/web/c", "web3", lease)
 			expect(map[int64]string{0: "v3:web/a !v3:/services/web/c", 2: "v3:web/a v3:web/c"}[lease], true)
 		}
-		putService(t, space, "/web/c", `{"address":"c:1"}`, 0)
+		apitest.PutService(t, space, "/web/c", `{"address":"c:1"}`, 0)
 
 		m.SetUnified(false)
 		expect("", true)
 		m.SetUnified(true)
 		expect("v3:web/a v3:web/c", true)
+	})
+}
+
+// The list of a long poll is kept for a moment, and must not reach a caller with other rights.
+func TestSharedListsKeepToTheirRights(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		m := apitest.StartTwoAPIs(t)
+		apitest.SetKey(t, m, "/services/app/a", "h:1")
+		apitest.SetKey(t, m, "/services/db/a", "h:1")
+		address := apitest.Serve(t, m, httpapi.Config{})
+		m.SetAuth(true, false)
+		for _, c := range [][2]string{{"root:pw", ":app/a :db/a"}, {"app:pw", ":app/a"}, {"root:pw", ":app/a :db/a"}} {
+			if _, got := apitest.ListBothAPIs(t, address, "?wait=true&timeout=1ms", apitest.Basic(c[0])); strings.ReplaceAll(got, "v2", "") != c[1] {
+				t.Errorf("%s got %s, want %s", c[0], got, c[1])
+			}
+		}
 	})
 }

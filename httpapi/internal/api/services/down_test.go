@@ -1,4 +1,4 @@
-package httpapi_test
+package services_test
 
 import (
 	"context"
