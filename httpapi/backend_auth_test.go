@@ -3,7 +3,6 @@ package httpapi_test
 import (
 	"bufio"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"path"
@@ -128,7 +127,7 @@ func TestPermissionsOnKeys(t *testing.T) {
 		apitest.AddUser(t, b, "exact", "/ /dir /lock", "/dir /lock")
 		apitest.AddUser(t, b, "blind", "", "/drop/*")
 		apitest.EnableAuth(t, b)
-		expectEnd(t, early)
+		apitest.ExpectEnd(t, early)
 
 		checkGrantCases(t, address)
 		if _, body := apitest.Request(t, address, "GET", "/v2/history/drop/3", "", apitest.Basic("root:pw")); !strings.Contains(body, `"user":"blind"`) {
@@ -181,7 +180,7 @@ func checkRevocations(t *testing.T, b httpapi.Backend, address string) {
 		}
 		apitest.ChangeAuth(t, b, revocation)
 		for _, w := range watches {
-			expectEnd(t, w)
+			apitest.ExpectEnd(t, w)
 		}
 		if resp, _ := apitest.Request(t, address, "GET", "/v2/keys/app/a", "", user); resp.StatusCode != http.StatusUnauthorized {
 			t.Errorf("after %s: %s", revocation.Op, resp.Status)
@@ -189,13 +188,6 @@ func checkRevocations(t *testing.T, b httpapi.Backend, address string) {
 	}
 	apitest.SetKey(t, b, "/app/a", "still watched")
 	readThrough(t, unaffected, "still watched")
-}
-
-func expectEnd(t *testing.T, watch io.Reader) {
-	t.Helper()
-	if rest, err := io.ReadAll(watch); err != nil || strings.Contains(string(rest), "action") {
-		t.Errorf("a watch without permission: %q, %v", rest, err)
-	}
 }
 
 // trickyPath draws the rest of a path, as it is sent.

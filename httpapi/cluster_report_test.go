@@ -1,9 +1,6 @@
 package httpapi_test
 
 import (
-	"encoding/base64"
-	"encoding/json"
-	"fmt"
 	"net"
 	"net/http"
 	"strings"
@@ -16,39 +13,8 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/observe"
-	"github.com/witan-kv/witan/internal/doctor"
-	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
-
-// awaitReport asks for reports until the states of the members and the findings contain all of want.
-func awaitReport(t *testing.T, address, user string, want ...string) (report doctor.Report, text string) {
-	t.Helper()
-	var headers []string
-	if user != "" {
-		headers = []string{"Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte(user))}
-	}
-	defer func() { t.Logf("the last report: %s", text) }()
-	poll.Until(t, fmt.Sprintf("a report with %q", want), func() bool {
-		resp, body := apitest.Request(t, address, "GET", "/v2/cluster", "", headers...)
-		report = doctor.Report{}
-		if err := json.Unmarshal([]byte(body), &report); err != nil || resp.StatusCode != http.StatusOK {
-			t.Fatalf("status %d: %s", resp.StatusCode, body)
-		}
-		text = fmt.Sprintf("quorum=%t", report.Quorum.OK)
-		for _, m := range report.Members {
-			text += " " + m.Name + "=" + m.State
-		}
-		text += fmt.Sprint(" ", report.Quorum.Reason, report.Findings)
-		for _, part := range want {
-			if !strings.Contains(text, part) {
-				return false
-			}
-		}
-		return true
-	})
-	return report, text
-}
 
 // The client URLs of these members lead nowhere, so all that is reported has come over the peer ports.
 func TestClusterReport(t *testing.T) {
@@ -74,7 +40,7 @@ func TestClusterReport(t *testing.T) {
 			}
 		}
 
-		report, _ := awaitReport(t, address, "root:pw", "quorum=true m0=ready m1=ready m2=unready", "m2 is not ready: it is starting", "/services/secret/b",
+		report, _ := apitest.AwaitReport(t, address, "root:pw", "quorum=true m0=ready m1=ready m2=unready", "m2 is not ready: it is starting", "/services/secret/b",
 			"of the service secret has no address in DNS")
 		if own, other := report.Members[0], report.Members[1]; own.ID != report.Self || own.Figures.Traffic.Writes != 6 ||
 			own.Figures.Traffic.Reads+other.Figures.Traffic.Reads != 0 || len(report.Groups[0].Voters) != 3 {
@@ -84,18 +50,18 @@ func TestClusterReport(t *testing.T) {
 			{"web:pw", "/services/web/a", "secret"}, {"web:pw", "web.example of the service web has no address in DNS", "secret"},
 			{"web:wrong", "", "service"}, {"", "", "service"},
 		} {
-			if _, text := awaitReport(t, address, tt.user, "quorum=true", tt.shown); strings.Contains(text, tt.hidden) {
+			if _, text := apitest.AwaitReport(t, address, tt.user, "quorum=true", tt.shown); strings.Contains(text, tt.hidden) {
 				t.Errorf("%q is told: %s", tt.user, text)
 			}
 		}
 		// An open console asks every two seconds, and must not cause a read of all services each time.
 		apitest.Expect(t, address, "DELETE /v2/keys/services/web/a", "", http.StatusOK, "", "Authorization: Basic cm9vdDpwdw==")
 		time.Sleep(2 * time.Second)
-		if _, text := awaitReport(t, address, "root:pw"); !strings.Contains(text, "/services/web/a") {
+		if _, text := apitest.AwaitReport(t, address, "root:pw"); !strings.Contains(text, "/services/web/a") {
 			t.Error("the services were read again at once")
 		}
 		time.Sleep(30 * time.Second)
-		if _, text := awaitReport(t, address, "root:pw", "/services/secret/b"); strings.Contains(text, "/services/web/a") {
+		if _, text := apitest.AwaitReport(t, address, "root:pw", "/services/secret/b"); strings.Contains(text, "/services/web/a") {
 			t.Error("the services were not read again")
 		}
 		resp, err := apitest.HTTPClient(t).Post(c.Config(1).AdvertisePeerURLs[0]+"/report", "", nil)
@@ -119,9 +85,9 @@ func TestClusterReport(t *testing.T) {
 		defer server.Close()
 		go func() { _ = server.Serve(port) }()
 		takePort(1)
-		awaitReport(t, address, "root:pw", "quorum=false m0=unready m1=unreachable m2=unreachable", "m1 cannot be reached: it has not answered", "m2 cannot be reached: peer: another server answers")
+		apitest.AwaitReport(t, address, "root:pw", "quorum=false m0=unready m1=unreachable m2=unreachable", "m1 cannot be reached: it has not answered", "m2 cannot be reached: peer: another server answers")
 
 		// A survey may still run while its member closes.
-		awaitReport(t, second, "", "quorum=false")
+		apitest.AwaitReport(t, second, "", "quorum=false")
 	})
 }

@@ -1,14 +1,22 @@
 package httpapi_test
 
 import (
+	"context"
 	"encoding/json"
 	"io"
 	"net/http"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
+	"golang.org/x/crypto/bcrypt"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // TestStarting sends requests before and after Start, over one connection.
@@ -70,4 +78,28 @@ func TestStarting(t *testing.T) {
 	if resp, body := ask("GET", "/v2/keys/a?wait=true&waitIndex=4", ""); !strings.Contains(body, `"value":"1"`) {
 		t.Errorf("a watch after the start: %s %s", resp.Status, body)
 	}
+}
+
+func TestKeyedMemberOfOpenClusterGivesNoBackup(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 2})
+		apitest.AwaitV3(t, c.Nodes[0])
+		c.Stop(1)
+		c.Stop(0)
+		server, config := httpapi.NewStartingServer(httpapi.Config{ClusterKey: true, BcryptCost: bcrypt.MinCost}), *c.Config(0)
+		config.Opened, config.RequireAuth = server.Opened, true
+		address := apitest.Run(t, server)
+		ctx, stop := context.WithCancel(t.Context())
+		var opening sync.WaitGroup
+		defer opening.Wait()
+		defer stop()
+		opening.Go(func() { _, _ = cluster.Open(ctx, config) }) // it waits for a quorum
+		time.Sleep(time.Second)
+		apitest.Expect(t, address, "GET /v2/backup?stale=true", "", 401, "")
+		apitest.Expect(t, address, "GET /v2/backup?stale=true", "", 401, "", apitest.Basic("root:"))
+		if _, _, err := (backupClient{apitest.DialGRPC(t, address), address}).snapshot(""); err == nil || !strings.Contains(err.Error(), "user name is empty") {
+			t.Errorf("a snapshot without a user: %v", err)
+		}
+	})
 }

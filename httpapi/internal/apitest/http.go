@@ -132,3 +132,11 @@ func Grant(t *testing.T, address string) string {
 	_, body := Expect(t, address, "POST /v3/lease/grant", `{"TTL":9000}`, 200, "ID")
 	return regexp.MustCompile(`"ID":"(\d+)"`).FindStringSubmatch(body)[1]
 }
+
+// ExpectEnd fails unless a watch of v2 ends without an event.
+func ExpectEnd(t *testing.T, watch io.Reader) {
+	t.Helper()
+	if rest, err := io.ReadAll(watch); err != nil || strings.Contains(string(rest), "action") {
+		t.Errorf("a watch without permission: %q, %v", rest, err)
+	}
+}

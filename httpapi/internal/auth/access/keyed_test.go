@@ -1,18 +1,14 @@
-package httpapi_test
+package access_test
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/rs/zerolog"
 	"golang.org/x/crypto/bcrypt"
 
-	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
@@ -165,28 +161,4 @@ func testKeyedPeerURLs(t *testing.T, m apitest.TwoAPIs) {
 	for _, request := range []string{"POST /v2/members", "PUT /v2/members/1", "POST /v3/cluster/member/add", "POST /v3/cluster/member/update"} {
 		apitest.Expect(t, address, request, `{"peerURLs":["https://a:1","HTTP://b:1"]}`, 400, "write https://b:1", apitest.Basic("root:v3"), apitest.AsJSON)
 	}
-}
-
-func TestKeyedMemberOfOpenClusterGivesNoBackup(t *testing.T) {
-	t.Parallel()
-	simtest.Run(t, func(t *testing.T) {
-		c := clustertest.Start(t, clustertest.Options{Members: 2})
-		apitest.AwaitV3(t, c.Nodes[0])
-		c.Stop(1)
-		c.Stop(0)
-		server, config := httpapi.NewStartingServer(httpapi.Config{ClusterKey: true, BcryptCost: bcrypt.MinCost}), *c.Config(0)
-		config.Opened, config.RequireAuth = server.Opened, true
-		address := apitest.Run(t, server)
-		ctx, stop := context.WithCancel(t.Context())
-		var opening sync.WaitGroup
-		defer opening.Wait()
-		defer stop()
-		opening.Go(func() { _, _ = cluster.Open(ctx, config) }) // it waits for a quorum
-		time.Sleep(time.Second)
-		apitest.Expect(t, address, "GET /v2/backup?stale=true", "", 401, "")
-		apitest.Expect(t, address, "GET /v2/backup?stale=true", "", 401, "", apitest.Basic("root:"))
-		if _, _, err := (backupClient{apitest.DialGRPC(t, address), address}).snapshot(""); err == nil || !strings.Contains(err.Error(), "user name is empty") {
-			t.Errorf("a snapshot without a user: %v", err)
-		}
-	})
 }

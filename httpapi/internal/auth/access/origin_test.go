@@ -1,4 +1,4 @@
-package httpapi_test
+package access_test
 
 import (
 	"net/http"
@@ -68,7 +68,7 @@ func TestOwnPageIsKnownByTheNeedForAPreflight(t *testing.T) {
 
 func TestAllowedPagesWriteWithoutAuth(t *testing.T) {
 	t.Parallel()
-	m := newMember(t)
+	m := apitest.V3Node(t)
 	plain := apitest.Serve(t, m, httpapi.Config{})
 	for _, header := range []string{"Accept: */*", "Sec-Fetch-Site: same-origin"} {
 		apitest.Expect(t, plain, "POST /v2/keys/q", "", http.StatusCreated, "", header)

@@ -1,4 +1,4 @@
-package httpapi_test
+package access_test
 
 import (
 	"context"
@@ -21,7 +21,7 @@ import (
 	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
-// TestV2UnderAuthOfV3 has what TestAccessMatrix cannot show.
+// TestV2UnderAuthOfV3 has what httpapi's TestAccessMatrix cannot show.
 func TestV2UnderAuthOfV3(t *testing.T) {
 	t.Parallel()
 	for _, part := range []struct {
@@ -84,7 +84,7 @@ func testReportOfLockedKeys(t *testing.T, m apitest.TwoAPIs) {
 	config := httpapi.Config{NoJSONAPI: true, Observer: observe.New(observe.Config{})}
 	config.Observer.Register(m.Metrics())
 	m.SetAuth(false, true)
-	awaitReport(t, apitest.Serve(t, m, config), "", "warning authentication is on in v3 only", v2Locked)
+	apitest.AwaitReport(t, apitest.Serve(t, m, config), "", "warning authentication is on in v3 only", v2Locked)
 }
 
 func testV2WatchesEnd(t *testing.T, m apitest.TwoAPIs) {
@@ -99,7 +99,7 @@ func testV2WatchesEnd(t *testing.T, m apitest.TwoAPIs) {
 	}
 	m.SetAuth(false, true)
 	for _, w := range watches {
-		expectEnd(t, w)
+		apitest.ExpectEnd(t, w)
 	}
 	apitest.Expect(t, address, "GET /v2/keys/w?wait=true", "", 401, v2Locked)
 }
