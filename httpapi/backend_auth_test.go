@@ -3,7 +3,6 @@ package httpapi_test
 import (
 	"bufio"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"path"
@@ -115,12 +114,12 @@ blind 200 POST /v2/batch {"ops":[{"op":"set","key":"/drop/3","value":"x"}]}
 `
 
 func TestPermissionsOnKeys(t *testing.T) {
-	onGroups(t, func(t *testing.T, b httpapi.Backend, address string) {
+	apitest.OnGroups(t, func(t *testing.T, b httpapi.Backend, address string) {
 		for _, key := range []string{"/apple", "/SECRET", "/dir/SECRET", "/dir/_SECRET", "/drop/1", "/drop/2", "/drop/3"} {
-			setKey(t, b, key, "SECRET")
+			apitest.SetKey(t, b, key, "SECRET")
 		}
-		setKey(t, b, "/app/a", "open")
-		setKey(t, b, "/pub", "open")
+		apitest.SetKey(t, b, "/app/a", "open")
+		apitest.SetKey(t, b, "/pub", "open")
 		early := apitest.OpenStream(t, address, "/v2/keys/?wait=true&recursive=true&stream=true")
 		apitest.AddUser(t, b, "app", "/app/*", "/app/*")
 		apitest.AddUser(t, b, "below", "/apple/*", "/apple/*")
@@ -128,7 +127,7 @@ func TestPermissionsOnKeys(t *testing.T) {
 		apitest.AddUser(t, b, "exact", "/ /dir /lock", "/dir /lock")
 		apitest.AddUser(t, b, "blind", "", "/drop/*")
 		apitest.EnableAuth(t, b)
-		expectEnd(t, early)
+		apitest.ExpectEnd(t, early)
 
 		checkGrantCases(t, address)
 		if _, body := apitest.Request(t, address, "GET", "/v2/history/drop/3", "", apitest.Basic("root:pw")); !strings.Contains(body, `"user":"blind"`) {
@@ -181,21 +180,14 @@ func checkRevocations(t *testing.T, b httpapi.Backend, address string) {
 		}
 		apitest.ChangeAuth(t, b, revocation)
 		for _, w := range watches {
-			expectEnd(t, w)
+			apitest.ExpectEnd(t, w)
 		}
 		if resp, _ := apitest.Request(t, address, "GET", "/v2/keys/app/a", "", user); resp.StatusCode != http.StatusUnauthorized {
 			t.Errorf("after %s: %s", revocation.Op, resp.Status)
 		}
 	}
-	setKey(t, b, "/app/a", "still watched")
+	apitest.SetKey(t, b, "/app/a", "still watched")
 	readThrough(t, unaffected, "still watched")
-}
-
-func expectEnd(t *testing.T, watch io.Reader) {
-	t.Helper()
-	if rest, err := io.ReadAll(watch); err != nil || strings.Contains(string(rest), "action") {
-		t.Errorf("a watch without permission: %q, %v", rest, err)
-	}
 }
 
 // trickyPath draws the rest of a path, as it is sent.
@@ -208,9 +200,9 @@ func trickyPath() *rapid.Generator[string] {
 // However a key is spelled, authorization, the choice of the group and the store
 // agree on it: a write is allowed exactly if its cleaned key, with its trailing slash, is; and it lands there.
 func TestPathTricks(t *testing.T) {
-	onGroups(t, func(t *testing.T, b httpapi.Backend, _ string) {
-		setKey(t, b, "/secret", "SECRET")
-		setKey(t, b, "/app/seed", "open")
+	apitest.OnGroups(t, func(t *testing.T, b httpapi.Backend, _ string) {
+		apitest.SetKey(t, b, "/secret", "SECRET")
+		apitest.SetKey(t, b, "/app/seed", "open")
 		apitest.AddUser(t, b, "app", "/app/*", "/app/*")
 		apitest.EnableAuth(t, b)
 		h, user, writes := newServer(t, b, httpapi.Config{}).Handler(), apitest.Basic("app:pw"), 0

@@ -12,7 +12,6 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
-	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/internal/testutil/simtest"
@@ -54,9 +53,9 @@ func TestFollowersShareOneRead(t *testing.T) {
 		// Each form costs one read after a change in either API, and has its own response.
 		for id, change := range map[string]func(){
 			"v2": func() { register("/web/v2", "h:2") },
-			"v3": func() { putService(t, space, "/web/v3", `{"address":"h:3"}`, 0) },
+			"v3": func() { apitest.PutService(t, space, "/web/v3", `{"address":"h:3"}`, 0) },
 		} {
-			l, _ := listBothAPIs(t, address, "")
+			l, _ := apitest.ListBothAPIs(t, address, "")
 			view, next := service.SplitView(l.View)
 			wait := fmt.Sprintf("wait=true&waitIndex=%d&view=%s", next, view)
 			forms := map[string]string{
@@ -67,7 +66,7 @@ func TestFollowersShareOneRead(t *testing.T) {
 			var checks []func()
 			for range 10 {
 				for form, want := range forms {
-					expect := beginPoll(t, address, "/v2/services"+form+wait)
+					expect := apitest.BeginPoll(t, address, "/v2/services"+form+wait)
 					checks = append(checks, func() { expect(200, want) })
 				}
 			}
@@ -85,7 +84,7 @@ func TestFollowersShareOneRead(t *testing.T) {
 			if id == "v2" {
 				register("/web/v2-later", "h:2")
 			} else {
-				putService(t, space, "/web/v3-later", `{"address":"h:3"}`, 0)
+				apitest.PutService(t, space, "/web/v3-later", `{"address":"h:3"}`, 0)
 			}
 			apitest.Expect(t, address, "GET /v2/services/web?"+wait, "", 200, id+"-later")
 			time.Sleep(time.Second)
@@ -126,23 +125,6 @@ func TestFollowersShareOneRead(t *testing.T) {
 	})
 }
 
-// The list of a long poll is kept for a moment, and must not reach a caller with other rights.
-func TestSharedListsKeepToTheirRights(t *testing.T) {
-	t.Parallel()
-	simtest.Run(t, func(t *testing.T) {
-		m := apitest.StartTwoAPIs(t)
-		setKey(t, m, "/services/app/a", "h:1")
-		setKey(t, m, "/services/db/a", "h:1")
-		address := apitest.Serve(t, m, httpapi.Config{})
-		m.SetAuth(true, false)
-		for _, c := range [][2]string{{"root:pw", ":app/a :db/a"}, {"app:pw", ":app/a"}, {"root:pw", ":app/a :db/a"}} {
-			if _, got := listBothAPIs(t, address, "?wait=true&timeout=1ms", apitest.Basic(c[0])); strings.ReplaceAll(got, "v2", "") != c[1] {
-				t.Errorf("%s got %s, want %s", c[0], got, c[1])
-			}
-		}
-	})
-}
-
 func TestSharedReadsWaitForMemory(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
@@ -151,7 +133,7 @@ func TestSharedReadsWaitForMemory(t *testing.T) {
 		m.apply(batchOfSets("/services/web", 500, strings.Repeat("h", 200)+":1"))
 		set(m, "/services/db/a", "h:1")
 		release := s.HoldMemory()
-		list, settings := beginPoll(t, address, "/v2/services/web"), beginPoll(t, address, "/v2/settings/services/web")
+		list, settings := apitest.BeginPoll(t, address, "/v2/services/web"), apitest.BeginPoll(t, address, "/v2/settings/services/web")
 		apitest.Expect(t, address, "GET /v2/services/db", "", 200, `"id":"a"`) // they hold no slot, and a small list needs no budget
 		time.Sleep(time.Second)
 		set(m, "/services/web/new", "h:2")

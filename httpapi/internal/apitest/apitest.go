@@ -1,4 +1,4 @@
-// Package apitest has the servers, members and clients that the tests of httpapi and of its v3 packages share.
+// Package apitest has the servers, members and clients that the tests of httpapi and of its packages share.
 //
 // They use the network of their test: in memory inside simtest.Run, and otherwise loopback.
 package apitest
@@ -84,6 +84,12 @@ func RunOn(tb testing.TB, s Listening, l net.Listener) (address string) {
 		}
 	})
 	return l.Addr().String()
+}
+
+// ServeGateway starts a gateway in front of the member at an address, and returns its own.
+func ServeGateway(t *testing.T, member string) string {
+	t.Helper()
+	return ServeGatewayWith(t, gateway.Config{}, "http://"+member)
 }
 
 // ServeGatewayWith starts a gateway in front of the members with these client URLs, and returns its address.

@@ -67,6 +67,12 @@ func CheckDocumented(req openapitest.Request, resp *http.Response, body []byte) 
 // AcceptEvents is the header line that asks for server-sent events.
 const AcceptEvents = "Accept: text/event-stream"
 
+// AsJSON is the header line of a body in JSON.
+const AsJSON = "Content-Type: application/json"
+
+// ForeignPage is the header line of a request that a page of another origin sends.
+const ForeignPage = "Origin: https://page.example"
+
 // OpenStream sends a GET and returns its body, which ends with the test.
 func OpenStream(t *testing.T, address, target string, headers ...string) *bufio.Reader {
 	t.Helper()
@@ -125,4 +131,12 @@ func Grant(t *testing.T, address string) string {
 	t.Helper()
 	_, body := Expect(t, address, "POST /v3/lease/grant", `{"TTL":9000}`, 200, "ID")
 	return regexp.MustCompile(`"ID":"(\d+)"`).FindStringSubmatch(body)[1]
+}
+
+// ExpectEnd fails unless a watch of v2 ends without an event.
+func ExpectEnd(t *testing.T, watch io.Reader) {
+	t.Helper()
+	if rest, err := io.ReadAll(watch); err != nil || strings.Contains(string(rest), "action") {
+		t.Errorf("a watch without permission: %q, %v", rest, err)
+	}
 }
