@@ -348,6 +348,7 @@ func (s *Server) Close(ctx context.Context) error {
 	if err != nil {
 		err = errors.Join(err, s.http.Close())
 	}
+	s.serveHandoffs.Do(func() {}) // a Serve that has yet to begin must start nothing while this waits
 	s.serving.Wait()
 	return errors.Join(err, <-watches, <-calls)
 }
