@@ -27,7 +27,8 @@ func TestWayBackClosesWithAWarning(t *testing.T) {
 		c.Config(0).MaxClusterVersion = 0
 		c.Restart(0)
 		nodetest.AwaitVersion(t, c, formats.Cluster)
-		for _, text := range []string{"release 0.3.0 closes", "release 0.3.0 is closed"} {
+		releases := "releases before " + formats.OldestRelease(formats.Cluster)
+		for _, text := range []string{releases + " closes", releases + " is closed"} {
 			if lines := log.With(text, `"level":"warn"`, "WITAN_MAX_CLUSTER_VERSION=2"); len(lines) != 1 {
 				t.Errorf("the warnings with %q: %q", text, lines)
 			}
