@@ -97,12 +97,13 @@ func (e *Event) size() int {
 
 // Encoded returns the event's wire form, made by encode at the first call and
 // shared from then on by the response, the watchers and the history (docs/internals/design.md §1).
-// Concurrent first calls may both encode; the bytes are equal.
+// Concurrent first calls may both encode, but get the same slice: stalled writes are charged once for each copy, and a
+// second one could cut off a client that is reading.
 func (e *Event) Encoded(encode func(*Event) []byte) []byte {
 	if p := e.encoded.Load(); p != nil {
 		return *p
 	}
 	b := encode(e)
-	e.encoded.Store(&b)
-	return b
+	e.encoded.CompareAndSwap(nil, &b)
+	return *e.encoded.Load()
 }

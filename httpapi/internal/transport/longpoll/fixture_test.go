@@ -250,7 +250,7 @@ func (c *client) expect(want string) {
 	got := make([]byte, len(want))
 	n, err := io.ReadFull(c.r, got)
 	if string(got[:n]) != want {
-		c.t.Fatalf("got  %q, %v\nwant %q", got[:n], err, want)
+		c.t.Fatalf("got  %.1000q (%d bytes), %v\nwant %.1000q (%d bytes)", got[:n], n, err, want, len(want))
 	}
 }
 
