@@ -119,9 +119,6 @@ func (f *Findings) checkReplicas(members []*Member) {
 			}
 		}
 		for _, r := range a.Replicas() {
-			if r.Skipped > 0 {
-				f.add(Problem, fmt.Sprintf("%s has skipped unreadable log entries in group %d", a.label(), r.Group), "Save the member's log output and report a bug.")
-			}
 			for _, b := range members[i+1:] {
 				if slices.ContainsFunc(b.Replicas(), r.differs) {
 					f.add(Problem, fmt.Sprintf("%s and %s hold different data in group %s", a.label(), b.label(), r.name()), advice)

@@ -15,7 +15,6 @@ func TestDiagnose(t *testing.T) {
 		"different data":     func(m *Member) { m.Groups[0].Hash = "other" },
 		"data in group flat": func(m *Member) { m.Added[0].Hash = "other" },
 		"data on c":          func(m *Member) { m.readMetrics(`witan_peer_data_differs{peer="c"} 1`) },
-		"unreadable log":     func(m *Member) { m.Groups[0].Skipped = 1 },
 		"8999 log entries":   func(m *Member) { m.Groups[0] = Replica{RaftIndex: 1, Hash: "older"} },
 		"versions: 0.4.0, 1": func(m *Member) { m.readMetrics(`witan_build_info{commit="c",version="0.4.0"} 1`) },
 		"refuses writes":     func(m *Member) { m.readMetrics("witan_read_only 1") },

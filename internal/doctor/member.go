@@ -68,7 +68,6 @@ type Replica struct {
 	Index     uint64   `json:"index"`
 	Hash      string   `json:"hash"`
 	Voters    []string `json:"voters"`
-	Skipped   uint64   `json:"skippedEntries"`
 }
 
 // name returns the number of a key group, or the kind of an added one.

@@ -132,8 +132,8 @@ func (Codec) Envelope(cmd *Command) (e envelope.Envelope, hasOperation bool) {
 // Bare returns a command without an operation.
 func (Codec) Bare(e envelope.Envelope) Command { return Command{Envelope: e} }
 
-// Cost estimates the bytes of cmd in the log. No command needs an entry of its own.
-func (Codec) Cost(cmd Command) (bytes int, alone bool) {
+// Cost estimates the bytes of cmd in the log.
+func (Codec) Cost(cmd Command) (bytes int) {
 	switch op := cmd.Op.(type) {
 	case *pb.PutRequest:
 		bytes = len(op.GetKey()) + len(op.GetValue())
@@ -146,7 +146,7 @@ func (Codec) Cost(cmd Command) (bytes int, alone bool) {
 	case KeepAlive:
 		bytes = len(op) * binary.MaxVarintLen64
 	}
-	return bytes, false
+	return bytes
 }
 
 // Check returns an error for an operation of a wrong shape. The number of operations is not limited:

@@ -90,7 +90,7 @@ func (m *Manager) countReachable(ctx context.Context, members []uint64, enough i
 }
 
 // mayVote reports whether a non-voter responds, and reaches a majority of the voters with itself among them. Otherwise
-// it would raise the quorum, and be of no help when the leader fails. Release 0.6.0 does not say whom it reaches.
+// it would raise the quorum, and be of no help when the leader fails.
 func (m *Manager) mayVote(ctx context.Context, id uint64, voters map[uint64]string) bool {
 	if m.countReachable(ctx, []uint64{id}, 1) == 0 {
 		return false

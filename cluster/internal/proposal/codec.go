@@ -17,8 +17,8 @@ type Codec[C any] interface {
 	Bare(e envelope.Envelope) C
 
 	// Cost estimates the bytes of cmd in the log, and counts its work in the store as bytes too. From
-	// LargeCommand on it is throttled. alone keeps other commands out of its entry.
-	Cost(cmd C) (bytes int, alone bool)
+	// LargeCommand on it is throttled.
+	Cost(cmd C) (bytes int)
 	// Check returns an error for an operation that no member may propose.
 	Check(cmd *C) error
 }

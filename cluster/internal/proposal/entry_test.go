@@ -34,7 +34,7 @@ func (notes) Decode(b []byte) (n note, err error) {
 
 func (notes) Envelope(n *note) (envelope.Envelope, bool) { return n.Envelope, n.Text != "" }
 func (notes) Bare(e envelope.Envelope) note              { return note{Envelope: e} }
-func (notes) Cost(n note) (int, bool)                    { return len(n.Text), false }
+func (notes) Cost(n note) int                            { return len(n.Text) }
 
 func (notes) Check(n *note) error {
 	if n.Text == "forbidden" {

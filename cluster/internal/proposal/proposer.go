@@ -124,7 +124,7 @@ func New[C, R any](c Config[C, R]) *Proposer[C, R] {
 // slot, and to the proposal itself. Waiting in a queue that moves does not count. After an error, such
 // as replica.ErrTimeout or the cause of ctx, the command may still be applied.
 func (p *Proposer[C, R]) Do(ctx context.Context, cmd *C) (*Result[R], error) {
-	size, alone := p.codec.Cost(*cmd)
+	size := p.codec.Cost(*cmd)
 	lane, release := &p.renewing, func() {}
 	if p.renewals == nil || !p.renewals.Renews(*cmd) {
 		var err error
@@ -132,7 +132,7 @@ func (p *Proposer[C, R]) Do(ctx context.Context, cmd *C) (*Result[R], error) {
 			return nil, err
 		}
 		defer func() { <-p.slots }()
-		if lane = &p.writing; alone || size >= LargeCommand {
+		if lane = &p.writing; size >= LargeCommand {
 			lane = nil
 		}
 	} else if beat.IsShared(ctx) {

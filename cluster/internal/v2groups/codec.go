@@ -50,8 +50,7 @@ func (codec) Bare(e envelope.Envelope) store.Command {
 	return store.Command{Op: store.OpTick, Floor: e.Floor}
 }
 
-// Cost sends an Old command alone, because a leader of 0.2.0 drops the whole entry that has one.
-func (codec) Cost(cmd store.Command) (bytes int, alone bool) { return commandBytes(&cmd), cmd.Old }
+func (codec) Cost(cmd store.Command) (bytes int) { return commandBytes(&cmd) }
 
 const (
 	// batchOpBytes is charged for the work of each operation of a store.OpBatch.

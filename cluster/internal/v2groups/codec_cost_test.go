@@ -20,7 +20,7 @@ func TestWhichBatchesAreLarge(t *testing.T) {
 		"a directory":   {[]store.Command{set, {Op: store.OpDelete, Dir: true, Recursive: true}}, true},
 		"a large value": {[]store.Command{set, {Op: store.OpSet, Value: strings.Repeat("v", proposal.LargeCommand)}}, true},
 	} {
-		if size, _ := (codec{}).Cost(store.Command{Op: store.OpBatch, Batch: tt.ops}); size >= proposal.LargeCommand != tt.large {
+		if size := (codec{}).Cost(store.Command{Op: store.OpBatch, Batch: tt.ops}); size >= proposal.LargeCommand != tt.large {
 			t.Errorf("%s: a cost of %d", name, size)
 		}
 	}
