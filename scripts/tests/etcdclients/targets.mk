@@ -28,7 +28,7 @@ install-jetcd: $(ETCD_CLIENTS)/java/installed
 
 # Cargo works on a copy, so that it writes no lock file into the repository.
 install-etcd-client:
-	@command -v protoc >/dev/null || { echo "etcd-client needs protoc, from Debian's protobuf-compiler" >&2; exit 1; }
+	@command -v protoc >/dev/null || { echo "etcd-client needs protoc, from Debian's protobuf-compiler and libprotobuf-dev" >&2; exit 1; }
 	rm -rf $(ETCD_CLIENTS)/rust/src
 	mkdir -p $(ETCD_CLIENTS)/rust
 	cp -R $(ETCD_STORIES)/rust/. $(ETCD_CLIENTS)/rust
