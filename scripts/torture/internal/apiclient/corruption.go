@@ -96,7 +96,7 @@ func (c *corrupter) answers(r Request, a Answer) (changed Answer, again bool) {
 			a.Index -= headerSetback
 		}
 	case WrongName:
-		if acked && r.Method == http.MethodPost && c.due() {
+		if acked && r.Method == http.MethodPost { // each time, because a client may send fewer than corruptEvery
 			n := *a.Node
 			n.Key = n.Key[:strings.LastIndexByte(n.Key, '/')+1] + "00000000000000000001"
 			a.Node = &n
