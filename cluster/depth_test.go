@@ -2,7 +2,9 @@ package cluster_test
 
 import (
 	"errors"
+	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/witan-kv/witan/cluster"
@@ -94,6 +96,46 @@ func TestStoredDeepKeys(t *testing.T) {
 			w.Close()
 		}
 		clustertest.SameHashes(t, c)
+	})
+}
+
+// TestDeepKeysShareLogEntries mixes writes of deep keys, which have the old command format, with ordinary ones.
+func TestDeepKeysShareLogEntries(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		deep := store.ParseKey(strings.Repeat("/d", store.MaxDepth))
+		if _, err := c.Nodes[0].Do(t.Context(), store.Command{Op: store.OpSet, Key: deep, Dir: true}, 0); err != nil {
+			t.Fatal(err)
+		}
+		const perDir = 200
+		var keys []store.Key
+		for i := range perDir {
+			name := strconv.Itoa(i)
+			keys = append(keys, deep.Child(name), store.ParseKey("/plain").Child(name))
+		}
+
+		_, before := mustPosition(c.Nodes[0])
+		var writers sync.WaitGroup
+		for i, key := range keys {
+			writers.Go(func() {
+				cmd := store.Command{Op: store.OpCreate, Key: key, Value: strconv.Itoa(i)}
+				if _, err := c.Nodes[i%len(c.Nodes)].Do(t.Context(), cmd, 0); err != nil {
+					t.Errorf("write %d: %v", i, err)
+				}
+			})
+		}
+		writers.Wait()
+
+		clustertest.SameHashes(t, c)
+		if _, after := mustPosition(c.Nodes[0]); after-before >= perDir {
+			t.Errorf("%d log entries for %d deep keys", after-before, perDir)
+		}
+		for i, key := range keys {
+			if got := mustGet(t, c.Nodes[0], cluster.Read{Key: key}).Event.Node.Value; got != strconv.Itoa(i) {
+				t.Errorf("write %d has stored %q", i, got)
+			}
+		}
 	})
 }
 

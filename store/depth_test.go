@@ -37,6 +37,24 @@ func TestDepth(t *testing.T) {
 	}
 }
 
+// TestFormatsShareAnEntry checks that each command of a log entry is applied by the rules of its own format.
+func TestFormatsShareAnEntry(t *testing.T) {
+	r := newReplica(t, t.TempDir(), oneGroup(never))
+	defer r.close()
+	current := set(strings.Repeat("/d", store.MaxDepth+1), "v")
+	old := current
+	old.Old = true
+
+	entry := []store.Command{current, old, current, old}
+	results, err := r.ApplyEntry(1, entry, nil)
+	r.must(err)
+	for i, cmd := range entry {
+		if accepted := results[i].Err == nil; accepted != cmd.Old {
+			t.Errorf("command %d, of the old format: %t: %v", i, cmd.Old, results[i].Err)
+		}
+	}
+}
+
 // TestMissingDeep reads and writes missing keys that are so long that quadratic work would take
 // minutes.
 func TestMissingDeep(t *testing.T) {
