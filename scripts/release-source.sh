@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Prints a directory that has the source of a commit, without its tests and test programs. The directory is the
-# same each time, because the build cache knows a package by its path.
+# Prints a directory that has the source of a commit, without the Go files of its tests and test programs. The
+# directory is the same each time, because the build cache knows a package by its path.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -10,7 +10,7 @@ if [ ! -d "$dir" ]; then
   mkdir -p "${dir%/*}"
   partial=$(mktemp -d "$dir.XXXXXX")
   trap 'rm -rf "$partial"' EXIT
-  git archive --prefix "$commit/" "$commit" -- . ':!scripts/*/*' ':!*_test.go' ':!*/testdata/*' | tar -x -C "$partial"
+  git archive --prefix "$commit/" "$commit" -- . ':!scripts/*.go' ':!*_test.go' ':!*/testdata/*' | tar -x -C "$partial"
   mv "$partial/$commit" "${dir%/*}" 2>/dev/null || [ -d "$dir" ] # another caller may have been first
 fi
 echo "$dir"
