@@ -7,6 +7,13 @@ bin/tools/conda/%/installed:
 	micromamba create --quiet --yes --prefix "$(CURDIR)/$(@D)" --override-channels --channel conda-forge $(subst /,=,$*)
 	touch $@
 
+# The linters of Python must run on the version that they check, so Debian's will not do.
+PYTHON_TOOLS := bin/tools/python
+$(PYTHON_TOOLS)/installed: scripts/python-tools.txt
+	python3 -m venv --clear $(@D)
+	$(@D)/bin/pip install --quiet --disable-pip-version-check --requirement $<
+	touch $@
+
 # This flag of go test runs the test, and all that it starts, in a network namespace that has only loopback. It needs
 # root, and everything must have been downloaded and compiled before.
 WITHOUT_NETWORK := -exec "unshare --net sh -ec 'ip link set lo up; exec \"\$$@\"' -"

@@ -1,7 +1,7 @@
 # The targets for the Java library. scripts/clients.mk includes this file. They need neither Maven nor the network.
 
 GSON ?= /usr/share/java/gson.jar
-JAVAC := javac --release 17 -encoding UTF-8
+JAVAC := javac --release 25 -encoding UTF-8
 JAVA_SOURCES := $(wildcard openapi/java/src/main/java/io/github/witan_kv/witan/*.java)
 JAVA_DRIVER := $(wildcard scripts/tests/clienttest/drivers/*.java)
 JAVA_VERSION = $(shell sed -n 's|^  <version>\(.*\)</version>|\1|p' openapi/java/pom.xml)

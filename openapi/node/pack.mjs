@@ -1,6 +1,6 @@
 // Writes the manifest and the entry points of the package into the directory that its argument names.
 //
-// Jest, and require on Node 18, can load only CommonJS, so tsc compiles src into cjs. If import loaded src, a process
+// Jest can load only CommonJS, so tsc compiles src into cjs. If import loaded src, a process
 // that uses both would have two copies of each class, and instanceof would miss errors. So import gets a wrapper around
 // cjs. Bundlers get src in both cases, through the condition "module", because a bundle in ESM format cannot require
 // Node's own modules.

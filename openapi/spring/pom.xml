@@ -19,9 +19,9 @@
 
   <!-- An application's own BOMs override these versions. -->
   <properties>
-    <spring-boot.version>4.2.0</spring-boot.version>
-    <spring-cloud-commons.version>5.1.0</spring-cloud-commons.version>
-    <maven.compiler.release>17</maven.compiler.release>
+    <spring-boot.version>4.2.1</spring-boot.version>
+    <spring-cloud-commons.version>5.1.1</spring-cloud-commons.version>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2025-01-01T00:00:00Z</project.build.outputTimestamp>
   </properties>
@@ -66,11 +66,11 @@
     <plugins>
       <plugin>
         <artifactId>maven-resources-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.10.1</version>
+        <version>3.16.0</version>
         <configuration>
           <!-- Spring binds a record by the names of its parameters. -->
           <parameters>true</parameters>
@@ -92,7 +92,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
-        <version>3.3.0</version>
+        <version>3.5.1</version>
         <configuration>
           <archive>
             <manifestEntries>
@@ -103,7 +103,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-source-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.4.0</version>
         <executions>
           <execution>
             <goals>

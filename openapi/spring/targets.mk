@@ -35,7 +35,7 @@ spring-example: install-spring
 	$(SPRING_MAVEN) --quiet --file bin/spring/install/spring/example/pom.xml package
 
 # The versions of Spring Boot that the tests run, each with its release train of Spring Cloud.
-SPRING_VERSIONS := 4.2.0_2026.0.0 4.1.3_2025.1.5
+SPRING_VERSIONS := 4.2.1_2026.0.1 4.1.3_2025.1.5
 
 # bin/spring/boot-BOOT_CLOUD is the example for those versions, and three applications of the tests.
 .PHONY: $(SPRING_VERSIONS:%=bin/spring/boot-%)

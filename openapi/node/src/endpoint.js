@@ -54,12 +54,10 @@ export class Endpoint {
       throw new TypeError(`the endpoint ${url} must be HOST:PORT, or a URL with http or https`);
     }
     const { protocol, hostname, port, pathname } = new URL(this.url);
-    // Given the URL itself, https.request of Node 18 ignores the option path.
     this.#address = { hostname: hostname.replace(/^\[|\]$/g, ""), port };
     this.#prefix = pathname.replace(/\/+$/, "");
     this.#isSecure = protocol === "https:";
-    // Without autoSelectFamily, Node 18 tries only the first address of a name such as localhost.
-    const options = { keepAlive: true, maxFreeSockets: MAX_IDLE_CONNECTIONS, autoSelectFamily: true };
+    const options = { keepAlive: true, maxFreeSockets: MAX_IDLE_CONNECTIONS };
     this.#agent = this.#isSecure ? new https.Agent({ ...options, ...certificates, rejectUnauthorized: true }) : new http.Agent(options);
   }
 

@@ -3,8 +3,8 @@
 import { schedule } from "./clock.js";
 
 /**
- * A group of waits that can be cancelled together, including those of its child scopes. An AbortSignal would do, but
- * Node 18 cannot combine signals, and warns when one has more than ten listeners.
+ * A group of waits that can be cancelled together, including those of its child scopes. Unlike an AbortSignal, it
+ * needs no event objects, and a cancelled child leaves its parent at once.
  */
 export class Scope {
   cancelled = false;

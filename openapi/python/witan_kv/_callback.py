@@ -40,8 +40,7 @@ def asks_to_exit(error: BaseException) -> bool:
     """
     if isinstance(error, Exception) or type(error).__name__ in ("CancelledError", "Timeout"):
         return False
-    members = getattr(error, "exceptions", None)  # of a BaseExceptionGroup
-    return members is None or any(map(asks_to_exit, members))
+    return not isinstance(error, BaseExceptionGroup) or any(map(asks_to_exit, error.exceptions))
 
 
 def is_ctrl_c(error: BaseException) -> bool:

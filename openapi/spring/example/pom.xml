@@ -6,7 +6,7 @@
   <parent>
     <groupId>org.springframework.boot</groupId>
     <artifactId>spring-boot-starter-parent</artifactId>
-    <version>4.2.0</version>
+    <version>4.2.1</version>
     <relativePath/>
   </parent>
 
@@ -14,6 +14,10 @@
   <artifactId>services</artifactId>
   <version>1</version>
   <packaging>pom</packaging>
+
+  <properties>
+    <java.version>25</java.version>
+  </properties>
 
   <modules>
     <module>shop</module>
@@ -25,7 +29,7 @@
       <dependency>
         <groupId>org.springframework.cloud</groupId>
         <artifactId>spring-cloud-dependencies</artifactId>
-        <version>2026.0.0</version>
+        <version>2026.0.1</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

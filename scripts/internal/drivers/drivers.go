@@ -46,7 +46,7 @@ func Asyncio() Language { return python("asyncio", "driver_aio.py") }
 const directory = "scripts/tests/clienttest/drivers/"
 
 func python(name, driver string) Language {
-	runtime := cmp.Or(os.Getenv("CLIENT_PYTHON"), "/usr/bin/python3")
+	runtime := cmp.Or(os.Getenv("CLIENT_PYTHON"), "python3")
 	command := []string{"env", "PYTHONPATH=openapi/python", runtime, "-B", directory + driver}
 	return Language{Name: name, Library: "python", Runtime: runtime, Command: command}
 }

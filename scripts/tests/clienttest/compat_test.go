@@ -94,7 +94,7 @@ func treeWithOldDrivers(t *testing.T, l drivers.Language) string {
 			mkdir -p bin/java release
 			ln -s "$TODAY/bin/java/classes" bin/java/classes
 			git -C "$TODAY" archive "$RELEASE" openapi/java/src/main/java | tar -x -C release
-			compile() { javac -J-XX:TieredStopAtLevel=1 --release 17 -encoding UTF-8 "$@" scripts/tests/clienttest/drivers/*.java; }
+			compile() { javac -J-XX:TieredStopAtLevel=1 --release 25 -encoding UTF-8 "$@" scripts/tests/clienttest/drivers/*.java; }
 			compile -cp /usr/share/java/gson.jar:bin/java/classes -d recompiled
 			compile -cp /usr/share/java/gson.jar -sourcepath release/openapi/java/src/main/java -implicit:none -d bin/java/driver`
 	}

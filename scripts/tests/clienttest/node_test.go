@@ -35,7 +35,7 @@ func TestE2ENodeChecks(t *testing.T) {
 	s := newSite(t, procs.Config{Members: 1})
 	for _, name := range []string{
 		"options", "fields", "jobs", "longTimes", "iterators", "signals", "suspension", "callbacks", "settings", "responses",
-		"withLock", "parsers", "overlappingReads", "stoppedWorker", "idleConnections", "blockedLoop",
+		"withLock", "parsers", "overlappingReads", "stoppedWorker", "idleConnections", "blockedLoop", "blockedConnection",
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := connect(t, l, s.urls()...)
@@ -43,12 +43,6 @@ func TestE2ENodeChecks(t *testing.T) {
 			wantNodeToExit(t, p)
 		})
 	}
-}
-
-// Unlike the checks above, it counts no sockets: Node 18 itself leaks one when a name's second address refuses.
-func TestE2ENodeBlockedWhileConnecting(t *testing.T) {
-	t.Parallel()
-	startProgram(t, language(t, "node")).do("check", args{"name": "blockedConnection"}).ok()
 }
 
 func TestE2ENodeAbortedWaits(t *testing.T) {

@@ -15,8 +15,8 @@ etcd-clients: bin/test/etcd-3.7 $(LIBRARIES:%=install-%) ## run etcd's clients f
 
 # The stories in Java and Rust need their libraries, so make etcd-clients checks them as it compiles them.
 .PHONY: lint-etcd-clients
-lint-etcd-clients:
-	flake8 --max-line-length 120 $(ETCD_STORIES)/python
+lint-etcd-clients: $(PYTHON_TOOLS)/installed
+	$(PYTHON_TOOLS)/bin/flake8 --max-line-length 120 $(ETCD_STORIES)/python
 	NODE_PATH=/usr/share/nodejs eslint --no-eslintrc -c openapi/node/eslintrc.json -f unix $(ETCD_STORIES)/node
 
 .PHONY: install-jetcd install-etcd3 install-etcd-client install-aetcd install-etcd3gw

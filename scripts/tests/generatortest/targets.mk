@@ -6,5 +6,5 @@ generators: ## generate, compile and run the clients of docs/generators.md (ARGS
 
 # The stories in the other languages need their generated clients, so make generators checks them as it compiles them.
 .PHONY: lint-generators
-lint-generators:
-	flake8 --max-line-length 160 scripts/tests/generatortest/testdata
+lint-generators: $(PYTHON_TOOLS)/installed
+	$(PYTHON_TOOLS)/bin/flake8 --max-line-length 160 scripts/tests/generatortest/testdata

@@ -124,12 +124,7 @@ async def outlast(task: asyncio.Task[BaseException | None]) -> asyncio.Cancelled
         try:
             await asyncio.wait([task])
         except asyncio.CancelledError as error:
-            if cancellation is None and not is_cancelling(task):
+            if cancellation is None and not task.cancelling():  # at its end, asyncio.run cancels all tasks itself
                 task.cancel()
             cancellation = error
     return cancellation
-
-
-def is_cancelling(task: asyncio.Task[BaseException | None]) -> bool:
-    """At its end, asyncio.run cancels all tasks itself. Only Python 3.11 and later can tell."""
-    return bool(getattr(task, "cancelling", lambda: 0)())

@@ -30,7 +30,7 @@ cat >pom.xml <<END
   </dependencies>
 </project>
 END
-maven org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies -DoutputDirectory=lib
+maven org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies -DoutputDirectory=lib
 javac -cp 'lib/*' -d classes library/examples/Worker.java
 
 printf '#!/bin/sh\nexec java -cp "classes:lib/*" Worker\n' >start

@@ -6,7 +6,7 @@ set -euo pipefail
 tarballs=("$PACKAGES"/witan-kv-*.tgz)
 echo '{"type": "module", "private": true}' >package.json
 npm install --ignore-scripts --no-audit --no-fund --no-update-notifier --cache "$REPOSITORY/bin/tools/npm" \
-  jest@30.5.2 esbuild@0.25.10 publint@0.3.25 @arethetypeswrong/cli@0.18.6 "${tarballs[0]}" >&2
+  jest@30.5.2 esbuild@0.28.2 publint@0.3.25 @arethetypeswrong/cli@0.18.6 "${tarballs[0]}" >&2
 node_modules/.bin/publint --strict "${tarballs[0]}" >&2
 node_modules/.bin/attw "${tarballs[0]}" >&2
 test -s node_modules/witan-kv/README.md

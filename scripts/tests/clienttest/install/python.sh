@@ -5,9 +5,9 @@ set -euo pipefail
 
 cp example example.py
 cp -R "$REPOSITORY/openapi/python" source # pip leaves files in the directory that it builds
-/usr/bin/python3 -m venv --without-pip --system-site-packages env # Debian's pip and setuptools spare the downloads
+"$RUNTIME" -m venv env
 for source in "$PACKAGES"/witan_kv-*.whl ./source; do
-  env/bin/python -m pip install --quiet --no-index --no-build-isolation --force-reinstall "$source" >&2
+  env/bin/python -m pip install --quiet --cache-dir "$REPOSITORY/bin/tools/pip" --force-reinstall "$source" >&2
   test -e env/lib/python*/site-packages/witan_kv/py.typed
   grep -q '^# witan-kv' env/lib/python*/site-packages/witan_kv-*.dist-info/METADATA # the README
   env/bin/python -c 'import witan_kv.aio'

@@ -18,31 +18,10 @@ final class Connections {
         final HttpClient client;
         private final Set<String> reached = new HashSet<>(); // only these URLs can have idle connections
         private int requests;
-        private volatile Thread selector;
 
         private Pool(HttpClient.Builder builder, Workers workers) {
-            client = builder.executor(task -> {
-                if (selector == null && Thread.currentThread().getName().endsWith("-SelectorManager")) {
-                    selector = Thread.currentThread();
-                }
-                workers.startOrRun(task); // an executor that throws would end the JDK's client for good
-            }).build();
-        }
-
-        /**
-         * Before Java 21, a client has no method for this, but it ends when its selector thread is interrupted. Waiting
-         * for the garbage collector instead could leave a thread behind for each failed request.
-         */
-        private void shutDown() {
-            if (client instanceof AutoCloseable) {
-                try {
-                    HttpClient.class.getMethod("shutdown").invoke(client);
-                } catch (ReflectiveOperationException e) {
-                    throw new IllegalStateException("the JDK's HTTP client cannot be shut down", e);
-                }
-            } else if (selector != null) {
-                selector.interrupt();
-            }
+            // An executor that throws would end the JDK's client for good.
+            client = builder.executor(workers::startOrRun).build();
         }
     }
 
@@ -94,7 +73,7 @@ final class Connections {
 
     private void shutDownIfUnused(Pool pool) {
         if (pool != current && pool.requests == 0) {
-            pool.shutDown();
+            pool.client.shutdown(); // waiting for the garbage collector could leave a thread behind for each failed request
         }
     }
 }
