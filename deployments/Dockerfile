@@ -1,6 +1,6 @@
 # Builds witan from source. The image has two static binaries, their licenses, links with etcd's names, CA certificates, two user names, and nothing else.
 # From the root of the repository: docker build --file deployments/Dockerfile .
-ARG GO_IMAGE=golang:1.26
+ARG GO_IMAGE=golang:1.27
 
 FROM ${GO_IMAGE} AS build
 ARG GOPROXY

@@ -7,7 +7,7 @@ x-member: &member
     context: ..
     dockerfile: deployments/Dockerfile
     args:
-      GO_IMAGE: ${GO_IMAGE:-golang:1.26}
+      GO_IMAGE: ${GO_IMAGE:-golang:1.27}
       GOPROXY: ${GOPROXY:-}
     labels: ["witan.image=${COMPOSE_PROJECT_NAME:-witan-demo}:latest"] # for `make demo-down`
   pull_policy: never

@@ -59,7 +59,7 @@ func testStockGenerator(t *testing.T, url string) {
 		t.Fatal(err)
 	}
 	t.Setenv("CGO_ENABLED", "0")
-	output(t, "go", "run", "github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.8.2",
+	output(t, "go", "run", "github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.9.0",
 		"-generate", "types,client", "-package", "main", "-o", client, "../openapi/openapi.yaml")
 	expectOutput(t, `discovery: 10.0.0.5 5432 0
 balancing: 3 10.0.0.5:80 0 0

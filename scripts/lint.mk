@@ -2,7 +2,7 @@
 
 GENERATED := openapi/client/api/api.gen.go openapi/client/v3keys/v3keys.gen.go openapi/client/usesapi/usesapi.gen.go openapi/openapi-app.json docs/api.md docs/cli.md docs/commands.md docs/configuration.md
 
-LINT_VERSION := 2.15.0
+LINT_VERSION := 2.16.0
 LINT := bin/tools/golangci-lint
 
 .PHONY: fmt
@@ -23,7 +23,7 @@ lint: $(LINT) ## run golangci-lint
 
 .PHONY: shellcheck
 shellcheck: ## check the shell scripts of the examples, of CI and of some targets
-	shellcheck scripts/examples/*.sh scripts/tests/clienttest/install/*.sh .ci/install .ci/run scripts/install.sh scripts/parts.sh scripts/race.sh scripts/tags.sh
+	shellcheck scripts/examples/*.sh scripts/tests/clienttest/install/*.sh .ci/install .ci/run scripts/install.sh scripts/parts.sh scripts/tags.sh
 
 .PHONY: actionlint
 actionlint: bin/tools/actionlint ## check the workflows in .github
@@ -69,10 +69,10 @@ bin/tools/govulncheck:
 	$(TEST_ENV) GOBIN="$(CURDIR)/$(@D)" go install golang.org/x/vuln/cmd/govulncheck@v1.11.0
 
 bin/tools/oasdiff:
-	$(TEST_ENV) GOBIN="$(CURDIR)/$(@D)" go install github.com/oasdiff/oasdiff@v1.28.0
+	$(TEST_ENV) GOBIN="$(CURDIR)/$(@D)" go install github.com/oasdiff/oasdiff@v1.46.0
 
 bin/tools/apidiff:
-	$(TEST_ENV) GOBIN="$(CURDIR)/$(@D)" go install golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
+	$(TEST_ENV) GOBIN="$(CURDIR)/$(@D)" go install golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f
 
 $(LINT):
 	@mkdir -p $(@D)

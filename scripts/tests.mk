@@ -20,7 +20,7 @@ WEEKLY := every-step firefox fuzz torture-soak
 
 # The parts of make long. The scenarios come from torture's own table, so that none can be forgotten.
 # CI runs quick.
-PARTS = actionlint spec race-short race e2e clients-on-oldest clients-on-newest spring generators schemathesis \
+PARTS = actionlint spec race-short race e2e clients-asyncio spring generators schemathesis \
   etcd-clients programs \
   test-bench kubernetes kube-apiserver kubeadm deploytest deadclients simulate mutants \
   $$(bin/torture list | awk '$$1 != "soak" && $$1 != "quick" { print "torture-" $$1 }')
@@ -46,7 +46,6 @@ EXCEPT = $$(go list $(1) | grep -vxF "$$(go list $(2))")
 
 # The race detector needs cgo. With that Pebble compiles zstd, which it never uses here, so C is not optimised.
 RACE_ENV := $(REUSE_MEMORY) $(TMP_IN_MEMORY) CGO_CFLAGS=-O0 GORACE=atexit_sleep_ms=0
-RACE_GO  := $(RACE_ENV) scripts/race.sh go
 RACE     := -race '-gcflags=all=-dwarf=false -c=1'
 
 # Without -short these packages mostly repeat their work on more data, which takes four times as long under the
@@ -57,11 +56,11 @@ LARGE := ./store/... ./cmd/witanctl/internal/plan
 .PHONY: race
 race test-whole: PKG = $(call EXCEPT,./cluster ./cmd/witan ./httpapi $(PRODUCT),$(LARGE))
 race: bin/test/etcd-3.7 ## run the tests of the product with the race detector; those of the store only with PKG=./store/...
-	$(RACE_GO) test $(RACE) -vet=off -p 3 -timeout 25m $(PKG) $(ARGS)
+	$(RACE_ENV) go test $(RACE) -vet=off -p 3 -timeout 25m $(PKG) $(ARGS)
 
 .PHONY: race-short
 race-short: ## run the short tests of the store with the race detector
-	$(RACE_GO) test $(RACE) -vet=off -p 3 -short $(LARGE) $(ARGS)
+	$(RACE_ENV) go test $(RACE) -vet=off -p 3 -short $(LARGE) $(ARGS)
 
 .PHONY: test-whole
 test-whole: bin/test/etcd-3.7 ## run the tests of the product without -short; those of the store are in make test-large

@@ -18,7 +18,7 @@ jobs:
     timeout-minutes: 90
     # .ci/run installs the packages of Debian 12, such as etcd 3.4. Some tests need mounts and network namespaces.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init --shm-size 2g
     steps:
       - uses: actions/checkout@v6
@@ -26,6 +26,7 @@ jobs:
           fetch-depth: 0 # the tests build the earlier releases
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: ./.github/actions/runtimes
       - run: .ci/run
 
   audit:
@@ -37,6 +38,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
       - run: make actionlint govulncheck

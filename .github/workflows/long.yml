@@ -24,7 +24,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
       - id: list
         run: make -s long-parts weekly-parts | jq -Rnr '"names=\([inputs])"' >>"$GITHUB_OUTPUT"
 
@@ -38,7 +38,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init --shm-size 2g --volume /var/lib/docker
     steps:
       - uses: actions/checkout@v6
@@ -46,6 +46,7 @@ jobs:
           fetch-depth: 0 # the tests build the earlier releases
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: ./.github/actions/runtimes
       - run: .ci/install long
       # The runner's own engine would publish ports and mount files outside this container.
       - if: matrix.part == 'deploytest'
@@ -54,10 +55,6 @@ jobs:
           echo "DOCKER_HOST=$DOCKER_HOST" >>"$GITHUB_ENV"
           dockerd --host "$DOCKER_HOST" >/var/log/dockerd.log 2>&1 &
           timeout 60 sh -c 'until docker info; do sleep 1; done'
-      - if: startsWith(matrix.part, 'clients-on-') || matrix.part == 'programs' || matrix.part == 'kube-apiserver'
-        uses: mamba-org/setup-micromamba@v2
-        with:
-          init-shell: none
       - run: make long PARTS=${{ matrix.part }}
 
   newest-go:

@@ -26,11 +26,12 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache: false
       - name: Check that the tag is the version in the source
         run: diff <(echo "$GITHUB_REF_NAME") <(echo "v$(make version)")
+      - uses: ./.github/actions/runtimes
       - name: Install the tools that pack the client libraries
         run: .ci/install long
       - name: Upload the archives and packages

@@ -91,7 +91,7 @@ func newFixture(t *testing.T, test storageTest, layer layers) *fixture {
 	leases := etcd3.NewDefaultLeaseManagerConfig()
 	leases.ReuseDurationSeconds = 1 // this is added to a TTL, whose end some tests wait for
 	versioner := storage.APIObjectVersioner{}
-	store, err := etcd3.New(client, compactor, podCodec, newPod, newPodList, "", podPrefix, pods,
+	store, err := etcd3.New(client, compactor, podCodec, newPod, newPodList, nil, "", podPrefix, pods,
 		f.transformer, leases, etcd3.NewDefaultDecoder(podCodec, versioner), versioner)
 	f.must(err)
 	t.Cleanup(store.Close)
