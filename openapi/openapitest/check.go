@@ -198,12 +198,18 @@ func parseForm(text string) url.Values {
 	return form
 }
 
-// encodeForm applies two rules of v2 that OpenAPI cannot express: the first of
-// repeated parameters counts, and an empty one is absent.
+// etcdBooleans are the parameters for which etcd accepts other spellings of true and false, such as 1 and False.
+var etcdBooleans = []string{"dir", "noValueOnSuccess", "prevExist", "quorum", "recursive", "refresh", "sorted", "stream", "wait"}
+
+// encodeForm applies three rules of v2 that OpenAPI cannot express: the first of
+// repeated parameters counts, an empty one is absent, and a boolean has several spellings.
 func encodeForm(form url.Values) string {
 	for name, values := range form {
 		if form[name] = values[:1]; values[0] == "" {
 			delete(form, name)
+		}
+		if on, err := strconv.ParseBool(values[0]); err == nil && slices.Contains(etcdBooleans, name) {
+			form.Set(name, strconv.FormatBool(on))
 		}
 	}
 	return form.Encode()

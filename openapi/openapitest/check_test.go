@@ -17,6 +17,8 @@ func TestCheckFindsDrift(t *testing.T) {
 	}{
 		{"as documented", "/v2/keys/a/b?ttl=", "value=1", 201, "X-Etcd-Index", event, ""},
 		{"a refused request may be anything", "/v2/keys/a?ttl=x", "", 400, "X-Etcd-Index", `{"errorCode":202,"message":"","index":0}`, ""},
+		{"etcd's spelling of a boolean", "/v2/keys/a?prevExist=False", "dir=1", 201, "X-Etcd-Index", event, ""},
+		{"no boolean", "/v2/keys/a?prevExist=no", "", 201, "X-Etcd-Index", event, `"prevExist"`},
 		{"route", "/v2/other", "", 200, "X-Etcd-Index", event, "no matching operation"},
 		{"query", "/v2/keys/a?ttl=x", "", 200, "X-Etcd-Index", event, `"ttl"`},
 		{"status", "/v2/keys/a", "", 202, "X-Etcd-Index", event, "lacks this status"},

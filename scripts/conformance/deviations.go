@@ -276,6 +276,12 @@ func responseDeviations() []deviation {
 			return (d.class == "header:X-Etcd-Cluster-Id" || d.class == "connection") && strings.Contains(string(x.responses[right].body), `"http: POST too large"`)
 		},
 	}, {
+		name: "connect", where: "docs/internals/v2-contract.md §8.1",
+		why: "the connection ends after a refused CONNECT, since the bytes behind it may be meant for the tunnel; etcd reads them as a request",
+		explains: func(x *exchange, d difference) bool {
+			return x.reqs[left].method == "CONNECT" && d.class == "connection"
+		},
+	}, {
 		name: "head", where: "docs/internals/v2-contract.md §8.1",
 		why: "there is a HEAD wherever there is a GET, for those who check whether a member is there; etcd answers 405",
 		explains: func(x *exchange, _ difference) bool {
