@@ -103,6 +103,10 @@ linters:
       - {linters: [gosec], path: ^(cluster/internal/(membership/(auth|learner|manager)|startup/startup)|httpapi/gateway/(gateway|endpoints))\.go, text: G404}
       # Strings over bytes that do not change while they are in use, which saves a copy on every read or write.
       - {linters: [gosec], path: ^(store/internal/mvcc/(diskget|nodecache|view|write)|cluster/internal/v2groups/codec|httpapi/httpserver/params)\.go, text: G103}
+      # age prefers post-quantum keys, which witan accepts too. Users' SSH keys and X25519 keys must keep working.
+      - {linters: [staticcheck], text: "SA1019: filippo.io/age.* not post-quantum"}
+      # The keys of the discovery service are a constant and a member's id.
+      - {linters: [gosec], path: ^cluster/discovery/service\.go, text: G125}
       # The data that is decompressed here is embedded in the program.
       - {linters: [gosec], path: ^httpapi/internal/api/apidocs/, text: G110}
       # This code reads responses from raw connections, and must inspect unfinished bodies too.

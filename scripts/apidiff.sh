@@ -14,7 +14,7 @@ tools=$PWD/bin/tools
 base=${1:-$(awk '/^[0-9a-f]/ { last = $1 } END { print last }' scripts/releases.txt)}
 old=$(scripts/release-source.sh "$base")
 
-"$tools/oasdiff" breaking "$old/openapi/openapi.yaml" openapi/openapi.yaml --fail-on ERR
+"$tools/oasdiff" breaking "$old/openapi/openapi.yaml" openapi/openapi.yaml --fail-on ERR --err-ignore scripts/apidiff-ignore.txt
 if [ -e "$old/openapi/openapi-app.json" ]; then
   "$tools/oasdiff" breaking "$old/openapi/openapi-app.json" openapi/openapi-app.json --fail-on ERR
 fi

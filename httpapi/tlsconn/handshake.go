@@ -94,10 +94,10 @@ func (c *Credentials) ClientConfig() *tls.Config { return c.clientConfig(c.curre
 func (c *Credentials) clientConfig(m *material) *tls.Config {
 	config := c.config.baseConfig()
 	config.RootCAs = m.pool
-	config.InsecureSkipVerify = c.config.Peers && c.config.AutoDir != "" // self-signed peers cannot be verified
+	config.InsecureSkipVerify = c.config.Peers && c.config.AutoDir != "" //nolint:gosec // self-signed peers cannot be verified
 	config.VerifyConnection = func(state tls.ConnectionState) error { return rejection(state, m.revoked.check(state)) }
 	if c.config.Peers && c.config.trustsClusterKey() {
-		config.InsecureSkipVerify, config.VerifyConnection = true, m.verifyMember
+		config.InsecureSkipVerify, config.VerifyConnection = true, m.verifyMember //nolint:gosec // verifyMember checks the chain instead
 	}
 	if own := m.outgoing(); own != nil {
 		// Sent even if the server asks for another CA, so that its log names the real fault.

@@ -24,7 +24,7 @@ func (c Connection) loadTLS(app *App) (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	config.InsecureSkipVerify = c.InsecureSkipVerify
+	config.InsecureSkipVerify = c.InsecureSkipVerify //nolint:gosec // only at the user's request
 	if !c.InsecureDiscovery {
 		// DNS is not authenticated, so the certificate must be for the domain that the user named.
 		config.ServerName = c.DiscoverySRV

@@ -9,9 +9,9 @@ import (
 
 func TestOnlyErrorsOfBytesFieldsMentionBase64(t *testing.T) {
 	for put, want := range map[string]bool{
-		`{"key":"color"}`:                     true,
-		`{"key":"aw==","value":"light blue"}`: true,
-		`{"value":8080}`:                      true,
+		`{"key":"color"}`:                                       true,
+		`{"key":"aw==","value":"light blue"}`:                   true,
+		`{"value":8080}`:                                        true,
 		`{"value":"` + strings.Repeat("long text ", 100) + `"}`: true,
 		`{"lease":"): invalid value for bytes field key"}`:      false,
 		`{"key"}`: false,
