@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"net/http"
 	"net/url"
 	"strings"
@@ -39,7 +40,7 @@ func (c *Client) limitWait(req *http.Request, endpoint *url.URL, last bool, abor
 			path = pingPath
 		}
 		end := start.Add(limit + c.workTime(req))
-		for time.Now().Before(end) && c.responds(ctx, endpoint, path) && ctxtime.Sleep(ctx, min(pingInterval, time.Until(end))) {
+		for time.Now().Before(end) && c.responds(ctx, endpoint, path) && ctxtime.Sleep(ctx, min(probePause(), time.Until(end))) {
 			limit = time.Since(start).Round(100 * time.Millisecond)
 		}
 		if ctx.Err() == nil {
@@ -55,6 +56,12 @@ func (c *Client) limitWait(req *http.Request, endpoint *url.URL, last bool, abor
 		cancel()
 		stopMonitor()
 	}
+}
+
+// probePause returns pingInterval with jitter. Probes take turns in a round-robin proxy. If each attempt made the
+// same number of them, every retry could reach the same failed member.
+func probePause() time.Duration {
+	return pingInterval/4 + rand.N(3*pingInterval/2) //nolint:gosec // jitter
 }
 
 // requestedWait returns how long the request asks the server to wait before it responds.
