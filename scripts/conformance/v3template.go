@@ -107,6 +107,9 @@ func (s *v3side) learn(r request, a response) {
 // ownValues matches the fields that only have to be present and not zero.
 var ownValues = regexp.MustCompile(`"(cluster_id|raft_term|raftTerm|raftIndex|raftAppliedIndex|dbSize|dbSizeInUse|hash)":"?[1-9]\d*"?|"(token)":"[^"]+"`)
 
+// patchVersion matches the server's version in a status. witan's stays as its manual shows it, while etcd's rises.
+var patchVersion = regexp.MustCompile(`("version":"\d+\.\d+)\.\d+"`)
+
 // anonymize replaces what differs between two equal servers by placeholders, and sorts the lists that have no order.
 func (s *v3side) anonymize(r request, body string) string {
 	var pairs []string
@@ -121,6 +124,7 @@ func (s *v3side) anonymize(r request, body string) string {
 		pairs = append(pairs, `"`+id+`"`, fmt.Sprintf(`"${lease %d}"`, i))
 	}
 	body = ownValues.ReplaceAllString(strings.NewReplacer(pairs...).Replace(body), `"$1$2":"…"`)
+	body = patchVersion.ReplaceAllString(body, `$1.…"`)
 	if strings.Contains(r.path(), "/kv/") && !strings.Contains(r.path(), "/lease/") {
 		return body
 	}
