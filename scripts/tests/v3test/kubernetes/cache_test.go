@@ -12,6 +12,7 @@ import (
 	"k8s.io/apiserver/pkg/storage"
 	"k8s.io/apiserver/pkg/storage/cacher"
 	support "k8s.io/apiserver/pkg/storage/feature"
+	"k8s.io/client-go/tools/cache"
 	"k8s.io/utils/clock"
 
 	"github.com/witan-kv/witan/scripts/tests/v3test/internal/servers"
@@ -35,6 +36,7 @@ func newCache(t *testing.T, store storage.Interface, clusterScoped bool) storage
 		GroupResource: pods, ResourcePrefix: podPrefix, NewFunc: newPod, NewListFunc: newPodList,
 		KeyFunc:             func(pod runtime.Object) (string, error) { return keyOf(podPrefix, pod) },
 		GetAttrsFunc:        podAttributes,
+		Indexers:            &cache.Indexers{storage.FieldIndex("spec.nodeName"): nodeOf},
 		EventsHistoryWindow: cacher.DefaultEventFreshDuration,
 	})
 	if err != nil {
@@ -48,6 +50,8 @@ func newCache(t *testing.T, store storage.Interface, clusterScoped bool) storage
 	t.Cleanup(delegator.Stop)
 	return settledCache{delegator}
 }
+
+func nodeOf(pod any) ([]string, error) { return []string{pod.(*example.Pod).Spec.NodeName}, nil }
 
 func podAttributes(object runtime.Object) (labels.Set, fields.Set, error) {
 	pod := object.(*example.Pod)

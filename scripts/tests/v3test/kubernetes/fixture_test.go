@@ -45,6 +45,8 @@ var (
 func newPod() runtime.Object     { return new(example.Pod) }
 func newPodList() runtime.Object { return new(example.PodList) }
 
+func podKey(pod runtime.Object) (string, error) { return storage.NamespaceKeyFunc(podPrefix, pod) }
+
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if !testing.Verbose() { // the tests provoke many errors
@@ -63,12 +65,13 @@ type fixture struct {
 	storage.Interface
 	*transformer
 
-	t      *testing.T
-	test   storageTest
-	cached bool
-	direct *clientv3.Client // for the fixture's own requests, which are not recorded
-	reads  *st.KVRecorder
-	lists  *st.KubernetesRecorder
+	t       *testing.T
+	test    storageTest
+	cached  bool
+	direct  *clientv3.Client // for the fixture's own requests, which are not recorded
+	reads   *st.KVRecorder
+	lists   *st.KubernetesRecorder
+	watches *st.WatchRecorder // nil on the cache, whose own watch is the only one
 }
 
 func newFixture(t *testing.T, test storageTest, layer layers) *fixture {
@@ -85,13 +88,18 @@ func newFixture(t *testing.T, test storageTest, layer layers) *fixture {
 	f.lists = st.NewKubernetesRecorder(client.Kubernetes)
 	f.reads = st.NewKVRecorder(client.KV, f.lists)
 	client.Kubernetes, client.KV = f.lists, f.reads
+	if !f.cached {
+		f.watches = st.NewWatchRecorder(client.Watcher)
+		client.Watcher = f.watches
+	}
 
 	compactor := etcd3.NewCompactor(f.direct, 0, clock.RealClock{}, nil) // it only observes
 	t.Cleanup(compactor.Stop)
 	leases := etcd3.NewDefaultLeaseManagerConfig()
 	leases.ReuseDurationSeconds = 1 // this is added to a TTL, whose end some tests wait for
 	versioner := storage.APIObjectVersioner{}
-	store, err := etcd3.New(client, compactor, podCodec, newPod, newPodList, nil, "", podPrefix, pods,
+	nameOf := st.PodReverseKeyFunc("/pods", !test.clusterScoped)
+	store, err := etcd3.New(client, compactor, podCodec, newPod, newPodList, nameOf, "", podPrefix, pods,
 		f.transformer, leases, etcd3.NewDefaultDecoder(podCodec, versioner), versioner)
 	f.must(err)
 	t.Cleanup(store.Close)
@@ -107,6 +115,9 @@ func newFixture(t *testing.T, test storageTest, layer layers) *fixture {
 	}
 	return f
 }
+
+// UnderlyingStorage lets a test write past the cache. Only tests on the store use it.
+func (f *fixture) UnderlyingStorage() storage.Interface { return f.Interface }
 
 func (f *fixture) must(err error) {
 	f.t.Helper()
@@ -146,9 +157,13 @@ func (f *fixture) argument(want reflect.Type) reflect.Value {
 		return reflect.ValueOf(servers.Context(f.t))
 	case reflect.TypeFor[value.Transformer]():
 		return reflect.ValueOf(f.transformer)
+	case reflect.TypeOf(f.compact): // a KeyValidation is assignable to it too
+		return reflect.ValueOf(f.compact)
 	}
 	for _, have := range []any{
-		f.t, f, f.lists, podCodec, corruptObjectError(), f.setFailing,
+		f.t, f, f.lists, f.watches, f.direct, podCodec, corruptObjectError(), f.setFailing, podKey,
+		"",        // the store's prefix
+		func() {}, // what advances the cache's clock
 		st.KeyValidation(f.checkStored), st.CallsValidation(f.checkCalls), st.Compaction(f.compact), st.IncreaseRVFunc(f.advance),
 	} {
 		if v := reflect.ValueOf(have); v.Type().AssignableTo(want) {

@@ -17,6 +17,7 @@ import (
 
 	"k8s.io/apiserver/pkg/features"
 	st "k8s.io/apiserver/pkg/storage/testing"
+	"k8s.io/apiserver/pkg/storage/testing/correctness"
 	"k8s.io/apiserver/pkg/util/feature"
 	gatetesting "k8s.io/component-base/featuregate/testing"
 )
@@ -50,19 +51,23 @@ func (s storageTest) name() string {
 	return strings.TrimPrefix(path.Ext(runtime.FuncForPC(reflect.ValueOf(s.run).Pointer()).Name()), ".")
 }
 
-// A test is left out on the cache if it must reach into the store or into the cache's history.
+// A test is left out on the cache if it must reach into the store or into the cache's history, or if its keys
+// are not those of its objects.
 var storageTests = []storageTest{
 	{run: st.RunTestCreate, on: onBoth},
 	{run: st.RunTestCreateWithTTL, on: onBoth},
 	{run: st.RunTestCreateWithKeyExist, on: onBoth},
-	{run: st.RunTestKeySchema, on: onBoth},
+	{run: st.RunTestKeySchema, on: onStore},
 	{run: st.RunTestStats, on: onStore, switches: []bool{false}},
 	{run: st.RunTestStats, on: onStore, switches: []bool{true}, sizes: true},
 	{run: st.RunTestCompactRevision, on: onBoth},
 	{run: st.RunTestTransformationFailure, on: onStore},
+	{run: st.RunTestOptimisticConcurrency, on: onStore, switches: []bool{false}},
+	{run: correctness.RunTestCorrectness, on: onBoth, alone: true},
 
 	{run: st.RunTestUnconditionalDelete, on: onBoth},
 	{run: st.RunTestConditionalDelete, on: onBoth},
+	{run: st.RunTestDeleteOnce, on: onBoth},
 	{run: st.RunTestDeleteWithConflict, on: onBoth},
 	{run: st.RunTestDeleteWithSuggestion, on: onBoth},
 	{run: st.RunTestDeleteWithSuggestionAndConflict, on: onBoth},
@@ -75,6 +80,7 @@ var storageTests = []storageTest{
 	{run: st.RunTestDeleteExpectedTransformOrDecodeError, on: onStore, unsafeDeletion: true},
 	{run: st.RunTestDeleteWithSuggestionAndMissingExpectedTransformOrDecodeError, on: onStore, unsafeDeletion: true},
 
+	{run: st.RunTestUpdateOnce, on: onBoth},
 	{run: st.RunTestGuaranteedUpdate, on: onStore},
 	{run: st.RunTestGuaranteedUpdateChecksStoredData, on: onStore},
 	{run: st.RunTestGuaranteedUpdateWithTTL, on: onBoth},
@@ -107,7 +113,10 @@ var storageTests = []storageTest{
 	{run: st.RunTestWatchWithUnsafeDelete, on: onStore, unsafeDeletion: true},
 	{run: st.RunTestWatchContextCancel, on: onStore},
 	{run: st.RunTestWatcherTimeout, on: onBoth},
-	{run: st.RunTestWatchDeleteEventObjectHaveLatestRV, on: onBoth},
+	{run: st.RunTestWatchDeleteEventObjectHaveLatestRV, on: onBoth, switches: []bool{true, false}},
+	{run: st.RunTestWatchDeleteEventObjectHaveLatestRV, on: onStore, switches: []bool{true, true}},
+	{run: st.RunTestWatchMultiKeyTransaction, on: onStore},
+	{run: st.RunTestWatchResync, on: onStore, switches: []bool{false, false}},
 	{run: st.RunTestWatchInitializationSignal, on: onBoth},
 	{run: st.RunTestClusterScopedWatch, on: onBoth, clusterScoped: true},
 	{run: st.RunTestNamespaceScopedWatch, on: onBoth},
@@ -128,6 +137,8 @@ var excused = map[string]string{
 	"RunBenchmarkWriteThroughput": "a benchmark",
 	"RunBenchmarkStoreList":       "a benchmark",
 	"RunBenchmarkStoreStats":      "a benchmark",
+
+	"RunTestWatchWithoutPrevKVReverseError": "it tests how Kubernetes reports an error of its own key parser",
 }
 
 func TestStore(t *testing.T) {
