@@ -133,7 +133,7 @@ func config(text []byte) *tls.Config {
 func selfSigned(name string) []byte {
 	_, key, _ := ed25519.GenerateKey(nil) // the system's randomness does not fail
 	template := &x509.Certificate{
-		Subject: pkix.Name{CommonName: name}, IPAddresses: []net.IP{{127, 0, 0, 1}},
+		Subject: pkix.Name{CommonName: name}, DNSNames: []string{"localhost"}, IPAddresses: []net.IP{{127, 0, 0, 1}},
 		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().AddDate(1, 0, 0),
 	}
 	cert := must(x509.CreateCertificate(rand.Reader, template, template, key.Public(), key))

@@ -8,9 +8,10 @@ const { Etcd3 } = require("etcd3");
 
 const password = process.env.STORY_PASSWORD;
 
-function connect(options) {
+function connect({ hosts = process.env.STORY_ENDPOINTS, ...options } = {}) {
   return new Etcd3({
-    hosts: process.env.STORY_ENDPOINTS.split(","),
+    // Node refuses an IP address as the name of a TLS server, and gRPC passes it on.
+    hosts: hosts.replaceAll("127.0.0.1", "localhost").split(","),
     credentials: { rootCertificate: readFileSync(process.env.STORY_CA_FILE) },
     auth: { username: "app", password },
     ...options,
