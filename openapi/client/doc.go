@@ -27,5 +27,7 @@
 // the client tries the next endpoint. [Config.AllowStale] turns that off.
 package client
 
-//go:generate go run -C api github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.9.0 -config oapi-codegen.yaml ../../openapi.yaml
-//go:generate go run -C v3keys github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.9.0 -config oapi-codegen.yaml ../../openapi.yaml
+// oapi-codegen stays at 2.8, because 2.9 drops omitempty from nullable fields, which changes exported types and requests.
+//
+//go:generate go run -C api github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.8.2 -config oapi-codegen.yaml ../../openapi.yaml
+//go:generate go run -C v3keys github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.8.2 -config oapi-codegen.yaml ../../openapi.yaml

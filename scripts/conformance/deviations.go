@@ -94,6 +94,12 @@ func requestDeviations() []deviation {
 		why:   "a body or a misspelled parameter that would not be read is refused if the value, a ttl or a condition may be in it; etcd ignores it",
 		amend: amendUnread,
 	}, {
+		name: "connect", where: "docs/internals/v2-contract.md §8.1",
+		why: "the connection ends after a refused CONNECT, since the bytes behind it may be meant for the tunnel; etcd reads them as a request",
+		explains: func(x *exchange, d difference) bool {
+			return x.reqs[left].method == "CONNECT" && d.class == "connection"
+		},
+	}, {
 		name: "two-lengths", where: "docs/internals/v2-contract.md §8.1",
 		why:   "a request with both Content-Length and Transfer-Encoding is refused, since a proxy may go by the other one; etcd goes by the second",
 		amend: amendLengths,
@@ -274,12 +280,6 @@ func responseDeviations() []deviation {
 		why: "a body that is too long is refused before anything else, by member and gateway alike: without the cluster's id, and the connection ends",
 		explains: func(x *exchange, d difference) bool {
 			return (d.class == "header:X-Etcd-Cluster-Id" || d.class == "connection") && strings.Contains(string(x.responses[right].body), `"http: POST too large"`)
-		},
-	}, {
-		name: "connect", where: "docs/internals/v2-contract.md §8.1",
-		why: "the connection ends after a refused CONNECT, since the bytes behind it may be meant for the tunnel; etcd reads them as a request",
-		explains: func(x *exchange, d difference) bool {
-			return x.reqs[left].method == "CONNECT" && d.class == "connection"
 		},
 	}, {
 		name: "head", where: "docs/internals/v2-contract.md §8.1",

@@ -7,5 +7,5 @@
 // names, need keyed literals and are not comparable.
 package usesapi
 
-//go:generate go run github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.9.0 -config oapi-codegen.yaml ../../openapi.yaml
+//go:generate go run github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.8.2 -config oapi-codegen.yaml ../../openapi.yaml
 //go:generate go run ../../../scripts/gen/growable usesapi.gen.go
