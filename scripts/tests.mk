@@ -164,7 +164,7 @@ controlplane: build bin/test/apiserver bin/test/etcd-3.7 bin/test/etcdutl-3.7 ##
 
 # The linter has to compile Kubernetes and the compiler of protocols for two packages, so it skips each if it is as in LINTED.
 # The API server gets only the linters that need no types, which compile nothing. make kubernetes runs the others.
-LINTED := 7f83dffa
+LINTED := 8aeade6e
 .PHONY: lint-modules
 lint-modules: $(LINT) ## run golangci-lint on the modules scripts/tests/v3test and scripts/gen/protogen
 	$(V3TEST) $(REUSE_MEMORY) $(TMP_IN_MEMORY) $(CURDIR)/$(LINT) run . $$(printf './%s...\n' */ | grep -v apiserver | if git diff --quiet $(LINTED) -- kubernetes; then grep -v kubernetes; else cat; fi)
