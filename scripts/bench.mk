@@ -24,6 +24,10 @@ bench-uses: build bin/bench bin/etcd-3.7 ## measure locks and queues over HTTP, 
 bench-waiting: build ## count the waiting clients that fit in 256 MiB, in about a minute
 	CGO_ENABLED=0 go run -trimpath ./scripts/bench/waitbench $(ARGS)
 
+.PHONY: bench-crowds
+bench-crowds: build ## check that crowds of clients keep a member below 256 MiB, in about two minutes
+	CGO_ENABLED=0 go run -trimpath ./scripts/bench/crowdbench $(ARGS)
+
 .PHONY: sizing
 sizing: build bin/bench ## measure stores of up to ten million keys, and clusters of up to seven members
 	bin/bench --sizing $(ARGS)
