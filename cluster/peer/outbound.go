@@ -149,7 +149,10 @@ func fillFrame(messages []pb.Message) (n int) {
 
 func (c *messageConn) sendBatch(l lane, batch pb.MessageBatch) {
 	now := time.Since(c.t.epoch)
-	c.t.filter.Send(batch.Requests, c.link != nil && c.link.alive(), now)
+	batch.Requests = c.t.filter.Send(batch.Requests, c.link != nil && c.link.alive(), now)
+	if len(batch.Requests) == 0 {
+		return
+	}
 	c.t.reportElections(batch.Requests)
 	c.t.backlogs.sending(c.to.id, batch.Requests, now)
 	need := frameHeader + batch.SizeUpperLimit()

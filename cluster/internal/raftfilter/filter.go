@@ -71,6 +71,8 @@ type remote struct {
 	nextStamp  time.Duration // when a heartbeat to it gets the next stamp
 	repeatsEnd time.Duration // when the last copy of its TimeoutNow is due
 	preVote    preVote
+
+	acknowledged acknowledgement // the latest that it was sent as a leader
 }
 
 // local is the record of a replica on this member.
@@ -94,14 +96,19 @@ func record[K comparable, R any](records map[K]*R, key K) *R {
 	return r
 }
 
-// Send rewrites raft's messages for the network. connected is false if they must wait for a new connection.
-func (f *Filter) Send(messages []pb.Message, connected bool, now time.Duration) {
+// Send turns raft's messages into the messages for the network, in place. connected is false if they must wait for
+// a new connection.
+func (f *Filter) Send(messages []pb.Message, connected bool, now time.Duration) (kept []pb.Message) {
+	kept = messages[:0]
 	for i := range messages {
-		f.send(&messages[i], connected, now)
+		if f.send(&messages[i], connected, now) {
+			kept = append(kept, messages[i])
+		}
 	}
+	return kept
 }
 
-func (f *Filter) send(m *pb.Message, connected bool, now time.Duration) {
+func (f *Filter) send(m *pb.Message, connected bool, now time.Duration) (keep bool) {
 	var saved Position
 	if m.Type == pb.Replicate {
 		saved, _ = f.cfg.Replicas.Position(m.ShardID)
@@ -113,6 +120,8 @@ func (f *Filter) send(m *pb.Message, connected bool, now time.Duration) {
 	case pb.Replicate:
 		to.withholdUnsaved(m, saved)
 		to.progress.trimAppend(m)
+	case pb.ReplicateResp:
+		return !to.acknowledged.dropRepeat(m, connected, now)
 	case pb.Heartbeat:
 		if connected { // the time to connect is no part of a round trip
 			f.stamp(m, to, now)
@@ -122,6 +131,7 @@ func (f *Filter) send(m *pb.Message, connected bool, now time.Duration) {
 	case pb.RequestPreVote, pb.RequestPreVoteResp:
 		to.preVote.sending(m)
 	}
+	return true
 }
 
 // Delayed is a message that raft gets after a delay.

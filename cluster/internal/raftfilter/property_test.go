@@ -27,7 +27,7 @@ func TestRulesAreSafeTogether(t *testing.T) {
 	}
 	// A new rule must show up here, so that the test is known to reach it.
 	for _, e := range []effect{
-		{"Send changes", pb.Replicate}, {"Send changes", pb.Heartbeat}, {"Send changes", pb.RateLimit},
+		{"Send changes", pb.Replicate}, {"Send changes", pb.Heartbeat}, {"Send changes", pb.RateLimit}, {"Send drops", pb.ReplicateResp},
 		{"Receive changes", pb.Replicate}, {"Receive changes", pb.Heartbeat}, {"Receive changes", pb.HeartbeatResp}, {"Receive drops", pb.RequestPreVoteResp},
 		{"Receive adds", pb.Replicate}, {"Receive adds", pb.HeartbeatResp}, {"Receive adds", pb.TimeoutNow}, {"Receive drops", pb.HeartbeatResp},
 	} {
@@ -310,9 +310,11 @@ func (w *world) delay() time.Duration {
 // transmit passes a message through its sender's filter and the network.
 func (w *world) transmit(m pb.Message) {
 	from := w.members[m.From-1]
-	sent := []pb.Message{m}
-	from.Send(sent, true, w.now-from.started)
+	sent := from.Send([]pb.Message{m}, true, w.now-from.started)
 	w.observe("Send", m, sent)
+	if len(sent) == 0 {
+		return
+	}
 	if saved := from.written[m.ShardID]; m.Type == pb.Replicate {
 		w.require(sent[0].Commit <= saved.Last && (m.Term <= saved.Term || len(sent[0].Entries) == 0), "an append is ahead of its sender's disk", m)
 	}
