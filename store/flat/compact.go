@@ -60,14 +60,18 @@ func (s *Store) Reclaim(o store.ReclaimOptions) (dropped int, err error) {
 // CompactionBytes estimates the free disk space that Badger's compactions may need for a while.
 func (s *Store) CompactionBytes() int64 { return s.base.CompactionBytes() }
 
-// Reclaim rewrites much of the database. So it runs by itself only when compactions have freed
-// leastReclaimed bytes, and a share of what remains.
 const (
-	leastReclaimed = 4 << 20
-	reclaimDivisor = 4
-	reclaimDelay   = time.Second     // lets the requests end that have pinned the old history
-	turnLength     = 2 * time.Second // enough for a store of some tens of megabytes
+	reclaimDelay = time.Second     // lets the requests end that have pinned the old history
+	turnLength   = 2 * time.Second // enough for a store of some tens of megabytes
 )
+
+// worthReclaiming returns how many bytes compactions must have freed before Reclaim runs by itself, because it copies
+// most of the bytes that remain. A large store frees a fifth of its size. A small one waits until two thirds are garbage,
+// since those megabytes are cheaper than copying all keys after every compaction.
+func worthReclaiming(remaining uint64) uint64 {
+	const least, ample = 4 << 20, 32 << 20
+	return max(least, min(2*remaining, ample), remaining/4)
+}
 
 // SetReclaimTurn gives the function that says how many members free their space before this one. All members apply a
 // compaction at the same moment, and requests would wait if a quorum then rewrote its files together.
@@ -104,7 +108,7 @@ func (s *Store) runReclaimer(reclaimed uint64) {
 			return
 		}
 		h := s.engine.Head()
-		if h.freed < reclaimed+max(leastReclaimed, (uint64(h.live)+h.retired-h.freed)/reclaimDivisor) {
+		if h.freed < reclaimed+worthReclaiming(uint64(h.live)+h.retired-h.freed) {
 			continue
 		}
 		select {

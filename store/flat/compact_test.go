@@ -1,6 +1,7 @@
 package flat
 
 import (
+	"math"
 	"os"
 	"strings"
 	"testing"
@@ -70,6 +71,33 @@ func TestReclaimWaitsForItsTurn(t *testing.T) {
 		time.Sleep(turnLength)
 		if after := r.engine.DB().Guard.FileBytes(); before < 16<<20 || after > 2<<20 {
 			t.Errorf("the files have %d bytes in the turn before, and %d in their own", before, after)
+		}
+	})
+}
+
+// Kubernetes compacts a few megabytes at a time. Freeing each would copy all keys again and again.
+func TestSmallCompactionsAreFreedTogether(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		r := newReplica(t, store.Options{}, defaultLimits)
+		write := func() {
+			for _, key := range []string{"a", "b", "c", "d", "e"} {
+				r.put(key, strings.Repeat("v", 1<<20), 0)
+			}
+		}
+		write()
+		for round, wantMiB := range []int64{11, 5, 11} {
+			write()
+			r.put("a", strings.Repeat("v", 1<<20), 0) // so that two rounds free more than twice the keys
+			r.do(&pb.CompactionRequest{Revision: r.Revision()})
+			time.Sleep(10 * time.Second) // for the flush too
+			v, _, err := r.engine.View(math.MaxUint64)
+			r.ok(err)
+			stored := must(v.Garbage(0, func() error { return nil })).Total
+			v.Release()
+			if stored>>20 != wantMiB {
+				t.Errorf("after compaction %d, the database has %d bytes, want %d MiB", round+1, stored, wantMiB)
+			}
 		}
 	})
 }
