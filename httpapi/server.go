@@ -41,6 +41,9 @@ const (
 	// maxStalled is the most bytes of events that are buffered for clients that do not read.
 	maxStalled = 64 << 20
 
+	// Requests that no limit has counted yet may take the heap's limit divided by arrivingDivisor.
+	arrivingDivisor = 16
+
 	defaultMaxValueBytes = 1 << 20
 	defaultMaxBatchBytes = 1 << 20
 )
@@ -220,6 +223,7 @@ func newServer(c Config) *Server {
 		Encode:        v2api.EncodeEvent,
 		WriteTimeout:  c.Limits.WriteTimeout,
 		MaxStalled:    min(memory.Limit()/4, maxStalled),
+		MaxArriving:   c.Admission.Memory.Limit() / arrivingDivisor,
 		HeaderTimeout: c.Limits.HeaderTimeout,
 		IdleTimeout:   c.Limits.IdleTimeout,
 		Logger:        s.log,

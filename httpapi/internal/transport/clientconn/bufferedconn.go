@@ -35,6 +35,7 @@ type bufferedConn struct {
 	lengths     httpserver.LengthCounter
 
 	writeTimeout time.Duration // of writes without a deadline; 0 means none
+	responded    func()        // see HandOff; may be nil
 
 	// Only the goroutine of an HTTP/1 handler changes these; see ExpectBody.
 	expected int     // the size of the body that the next Write begins, or 0
@@ -173,5 +174,12 @@ func (c *bufferedConn) CloseWrite() error {
 // Close implements net.Conn.
 func (c *bufferedConn) Close() error {
 	c.monitor.close()
+	c.noteResponse()
 	return c.Conn.Close()
+}
+
+func (c *bufferedConn) noteResponse() {
+	if c.responded != nil {
+		c.responded()
+	}
 }

@@ -33,6 +33,7 @@ func ExpectBody(r *http.Request, size int) {
 // the body, because another write must then follow.
 func (c *bufferedConn) Write(p []byte) (int, error) {
 	c.skippedRead.Store(false)
+	c.noteResponse()
 	if c.expected > 0 {
 		more := len(p) < c.expected
 		if c.expected = 0; more && len(p) <= httpBuffer {

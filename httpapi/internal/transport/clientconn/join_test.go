@@ -42,7 +42,7 @@ func TestExpectedBodyIsOneWrite(t *testing.T) {
 	client, server := net.Pipe()
 	_ = client.SetDeadline(time.Now().Add(time.Minute))
 	counted := &countedWrites{Conn: server}
-	l.HandOff(counted, nil, nil, time.Minute)
+	l.HandOff(counted, nil, nil, time.Minute, nil)
 
 	answers := bufio.NewReader(client)
 	for _, tt := range []struct {

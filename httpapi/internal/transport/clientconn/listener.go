@@ -43,10 +43,10 @@ func (h *Listener) Addr() net.Addr { return &net.UnixAddr{Name: "parked", Net: "
 
 // HandOff passes nc to net/http, with a copy of the bytes that were already read from it. raw is
 // its socket, or nil. writeTimeout limits the writes that have no deadline. After Close, HandOff
-// closes nc.
-func (h *Listener) HandOff(nc net.Conn, raw syscall.RawConn, read []byte, writeTimeout time.Duration) {
+// closes nc. responded, if not nil, is called at each write and when nc is closed.
+func (h *Listener) HandOff(nc net.Conn, raw syscall.RawConn, read []byte, writeTimeout time.Duration, responded func()) {
 	_ = nc.SetReadDeadline(time.Time{}) // a new bufferedConn assumes no deadline
-	bc := &bufferedConn{Conn: nc, buffered: bytes.Clone(read), writeTimeout: writeTimeout}
+	bc := &bufferedConn{Conn: nc, buffered: bytes.Clone(read), writeTimeout: writeTimeout, responded: responded}
 	bc.direct.Use(raw)
 	h.Pass(httpserver.WithTLSState(bc, nc))
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/witan-kv/witan/watch"
 )
 
-// Config configures a Pool. All fields but Takes, Divert and Count are required.
+// Config configures a Pool. All fields but Takes, Divert, Count and MaxArriving are required.
 type Config struct {
 	// Takes reports whether Handler will park or suspend a GET with wait=true, unless it responds at once. The pool
 	// serves those requests itself, and leaves all others to net/http. Nil means none.
@@ -50,6 +50,10 @@ type Config struct {
 	// those that have stalled longest are disconnected before WriteTimeout.
 	MaxStalled int64
 
+	// MaxArriving is how many bytes the requests that have just arrived may take together. Further requests wait, so
+	// it rejects none. 0 means no limit.
+	MaxArriving int
+
 	// HeaderTimeout is how long a connection may wait for its first request, and
 	// IdleTimeout for each later one.
 	HeaderTimeout, IdleTimeout time.Duration
@@ -70,6 +74,7 @@ type Pool struct {
 	mu    sync.Mutex // guards conns; taken after conn.mu
 	conns map[*conn]struct{}
 
+	gate    gate
 	queue   sendQueue
 	backlog backlog
 	resumes resumeQueue
@@ -84,6 +89,7 @@ func New(c Config) *Pool {
 		config:  c,
 		handoff: clientconn.NewListener(),
 		conns:   map[*conn]struct{}{},
+		gate:    newGate(c.MaxArriving),
 		queue:   sendQueue{idle: runtime.GOMAXPROCS(0)},
 		backlog: backlog{queued: map[*conn]bool{}, idle: max(1, runtime.GOMAXPROCS(0)/2)},
 		stalled: stalledWrites{limit: c.MaxStalled},

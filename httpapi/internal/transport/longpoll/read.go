@@ -1,6 +1,7 @@
 package longpoll
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"syscall"
@@ -14,21 +15,36 @@ func (c *conn) readLoop() {
 	defer c.pool.running.Done()
 	for {
 		in, err := c.read()
-		if !c.handleRead(in, err) {
+		request, goOn := c.handleRead(in, err)
+		if request != nil {
+			c.dispatch(request)
+		}
+		if !goOn {
 			return
 		}
 	}
 }
 
-// handleRead processes the result of one read, and reports whether readLoop should continue.
-func (c *conn) handleRead(in *buffer, err error) (goOn bool) {
+// dispatch waits until the gate lets a request through, and gives it to a worker.
+func (c *conn) dispatch(request *buffer) {
+	if c.pool.gate.crowded() { // a copy is smaller than a pooled buffer
+		pooled := request
+		request = &buffer{b: bytes.Clone(pooled.b)}
+		pooled.release()
+	}
+	leave := c.pool.gate.enter()
+	c.pool.start(job{conn: c, in: request, leave: leave})
+}
+
+// handleRead processes the result of one read. It returns the start of a request if one is to be served, and reports
+// whether readLoop should continue.
+func (c *conn) handleRead(in *buffer, err error) (request *buffer, goOn bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
 	case err != nil:
 	case !c.busyLocked() && c.keepAlive && c.pipelined == nil:
-		c.pool.start(job{c, in})
-		return false
+		return in, false
 	case c.keepAlive:
 		c.pipelined = append(c.pipelined, in.b...)
 		in.release()
@@ -44,16 +60,16 @@ func (c *conn) handleRead(in *buffer, err error) (goOn bool) {
 		} else {
 			c.watcher.Close() // wakes c, and a sender finishes the response
 		}
-		return false
+		return nil, false
 	case c.busyLocked():
-		return true
+		return nil, true
 	case c.pipelined != nil:
-		c.pool.start(job{c, &buffer{b: c.pipelined}})
+		request = &buffer{b: c.pipelined}
 		c.pipelined = nil
 	default:
 		c.close()
 	}
-	return false
+	return request, false
 }
 
 // read waits for data and returns it. It holds no buffer while it waits.
@@ -79,7 +95,7 @@ func (c *conn) read() (*buffer, error) {
 // otherwise sets c.in or c.inErr.
 func (c *conn) readNow(fd uintptr) bool {
 	b := takeBuffer()
-	n, err := ignoringInterrupts(rawsocket.Receive, fd, b.b[:cap(b.b)])
+	n, err := ignoringInterrupts(rawsocket.Receive, fd, b.b[:c.pool.gate.readSize()])
 	if errors.Is(err, syscall.EAGAIN) {
 		b.release()
 		return false
@@ -105,6 +121,6 @@ func (c *conn) readTLS() (*buffer, error) {
 	}
 	b := takeBuffer()
 	b.b = append(b.b, first[0])
-	b.b = b.b[:1+c.tls.ReadBuffered(b.b[1:cap(b.b)])]
+	b.b = b.b[:1+c.tls.ReadBuffered(b.b[1:c.pool.gate.readSize()])]
 	return b, nil
 }

@@ -11,8 +11,8 @@ import (
 )
 
 // serve passes the request in b to the handler if it is a plain watch. Otherwise it hands the
-// connection off to net/http, with the bytes already read.
-func (c *conn) serve(b *buffer) {
+// connection off to net/http, with the bytes already read. leave returns the request's pass.
+func (c *conn) serve(b *buffer, leave func()) {
 	defer b.release()
 	text := b.b
 	if c.fresh {
@@ -20,15 +20,17 @@ func (c *conn) serve(b *buffer) {
 		var taken bool
 		if text, taken = c.pool.config.Divert(c.net, text); taken {
 			c.pool.remove(c)
+			leave()
 			return
 		}
 	}
 	r := c.pool.parseWatch(text, c.net.LocalAddr())
 	if r == nil || c.pool.config.Takes == nil || !c.pool.config.Takes(r) {
 		c.pool.remove(c)
-		c.pool.handoff.HandOff(c.net, c.raw, text, c.pool.config.WriteTimeout)
+		c.pool.handoff.HandOff(c.net, c.raw, text, c.pool.config.WriteTimeout, leave)
 		return
 	}
+	defer leave()
 	if c.remote == "" {
 		c.remote = c.net.RemoteAddr().String()
 	}

@@ -16,8 +16,9 @@ type workers struct {
 
 // job is a request to serve. The zero job makes the worker a sender, which drains the send queue.
 type job struct {
-	conn *conn
-	in   *buffer
+	conn  *conn
+	in    *buffer
+	leave func() // returns the request's pass to the gate
 }
 
 func newWorkers() *workers {
@@ -50,7 +51,7 @@ func (p *Pool) work(j job) {
 	for {
 		if j.conn != nil {
 			p.send(false)
-			j.conn.serve(j.in)
+			j.conn.serve(j.in, j.leave)
 		} else {
 			for p.send(true) {
 			}
