@@ -127,12 +127,12 @@ func measureStore(t *testing.T, binary string) (s sample) {
 	return s
 }
 
-// saveProfiles saves a CPU profile and a heap profile of the leader.
+// saveProfiles saves profiles of the leader's CPU time, allocations and heap.
 func (k *kubernetes) saveProfiles() {
 	t := k.t
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: k.clientTLS()}}
 	base := k.leader(t).Client + "/debug/pprof/"
-	for name, path := range map[string]string{"cpu": "profile?seconds=30", "heap": "heap?gc=1"} {
+	for name, path := range map[string]string{"cpu": "profile?seconds=20", "allocs": "allocs?seconds=10", "heap": "heap?gc=1"} {
 		body, err := open(servers.Context(t), client, http.MethodGet, base+path, nil)
 		check(t, err)
 		profile, err := io.ReadAll(body)
