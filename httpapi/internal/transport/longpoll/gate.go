@@ -1,6 +1,11 @@
 package longpoll
 
-import "time"
+import (
+	"container/list"
+	"sync"
+	"sync/atomic"
+	"time"
+)
 
 // An idle connection in the pool costs a few KiB, so tens of thousands may be open. With a request, it needs a stack and
 // net/http's buffers before any limit can reject it. If they all send at once, the scheduler starts every request before it
@@ -18,22 +23,30 @@ const (
 	crowdedReadBytes = 512
 )
 
-// gate is a semaphore of passes. A nil gate lets everything through.
-type gate chan struct{}
+// gate hands out passes. A nil gate lets everything through.
+type gate struct {
+	free atomic.Int64 // passes; changed under mu. Invariant: 0 while a request waits
+
+	mu         sync.Mutex // no other lock is taken under it
+	waiting    list.List  // of chan struct{}, the oldest first
+	newestNext bool
+}
 
 // newGate returns a gate whose requests take about the given bytes, or nil for 0.
-func newGate(bytes int) gate {
+func newGate(bytes int) *gate {
 	if bytes == 0 {
 		return nil
 	}
-	return make(gate, max(bytes/passBytes, 1))
+	g := new(gate)
+	g.free.Store(int64(max(bytes/passBytes, 1)))
+	return g
 }
 
 // crowded reports whether a request would have to wait now.
-func (g gate) crowded() bool { return g != nil && len(g) == cap(g) }
+func (g *gate) crowded() bool { return g != nil && g.free.Load() == 0 }
 
 // readSize returns how much to read of a connection's next request.
-func (g gate) readSize() int {
+func (g *gate) readSize() int {
 	if g.crowded() {
 		return crowdedReadBytes
 	}
@@ -41,15 +54,47 @@ func (g gate) readSize() int {
 }
 
 // enter waits for a pass. leave returns it, and may be called more than once.
-func (g gate) enter() (leave func()) {
+func (g *gate) enter() (leave func()) {
 	if g == nil {
 		return func() {}
 	}
-	g <- struct{}{}
-	expiry := time.AfterFunc(passTime, func() { <-g })
+	if granted := g.takeOrQueue(); granted != nil {
+		<-granted
+	}
+	expiry := time.AfterFunc(passTime, g.handOn)
 	return func() {
 		if expiry.Stop() {
-			<-g
+			g.handOn()
 		}
 	}
+}
+
+// takeOrQueue returns nil if it has taken a pass, and otherwise a channel that is closed when the caller has one.
+func (g *gate) takeOrQueue() (granted chan struct{}) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.free.Load() > 0 {
+		g.free.Add(-1)
+		return nil
+	}
+	granted = make(chan struct{})
+	g.waiting.PushBack(granted)
+	return granted
+}
+
+// handOn gives a returned pass to the oldest and the newest request in turn. So none starves, and a probe that comes
+// after a crowd does not wait for all of it.
+func (g *gate) handOn() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.waiting.Len() == 0 {
+		g.free.Add(1)
+		return
+	}
+	next := g.waiting.Front()
+	if g.newestNext {
+		next = g.waiting.Back()
+	}
+	g.newestNext = !g.newestNext
+	close(g.waiting.Remove(next).(chan struct{}))
 }

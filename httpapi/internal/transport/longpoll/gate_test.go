@@ -62,3 +62,27 @@ func TestLongWatchBehindTheGate(t *testing.T) {
 		})
 	}
 }
+
+func TestCrowdOfSlowClientsDelaysNobodyForLong(t *testing.T) {
+	for name, slowAfter := range map[string]int{"a request behind the crowd": 0, "a request before it": 19} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T) {
+				s := newFixture(t, longpoll.Config{MaxArriving: 1}, intercepted)
+				sendSlowly := func(clients int) {
+					for range clients {
+						s.dial(t).send("GET /x HTTP/1.1\r\n")
+						time.Sleep(2 * time.Millisecond)
+					}
+				}
+				sendSlowly(20 - slowAfter)
+				probe, begun := s.dial(t), time.Now()
+				probe.send(get("/x"))
+				sendSlowly(slowAfter)
+				probe.expect(echoResponse("GET", "/x", ""))
+				if waited := time.Since(begun); waited > 2*longpoll.PassTime {
+					t.Errorf("it has waited %v", waited)
+				}
+			})
+		})
+	}
+}

@@ -74,7 +74,7 @@ type Pool struct {
 	mu    sync.Mutex // guards conns; taken after conn.mu
 	conns map[*conn]struct{}
 
-	gate    gate
+	gate    *gate
 	queue   sendQueue
 	backlog backlog
 	resumes resumeQueue
