@@ -217,3 +217,26 @@ func TestStalledHandshakesBlockNobody(t *testing.T) {
 	_, l = serveEcho(t, config, false)
 	wantClosed(t, dial(t, l))
 }
+
+func TestClientsWaitWhileThereAreTooManyHandshakes(t *testing.T) {
+	ca := tlstest.NewCA(t)
+	cert := ca.Issue("a")
+	config := mutual(ca, cert)
+	config.MaxHandshakes = 1
+	_, l := serveEcho(t, config, false)
+
+	// All connect before the first begins its handshake.
+	var fleet []*tls.Conn
+	client := ca.ClientConfig(cert)
+	client.ServerName = "localhost"
+	for range 20 {
+		fleet = append(fleet, tls.Client(dial(t, l), client))
+	}
+	for _, c := range fleet {
+		check(t, echo(c))
+	}
+
+	stalled := dial(t, l)
+	check(t, echo(dialTLS(t, l, client)))
+	wantClosed(t, stalled)
+}

@@ -16,9 +16,10 @@ const (
 	handshakeRecord = 0x16
 
 	// clientGrace is how long a client's handshake is protected from eviction. Without it, many
-	// clients that reconnect together would evict each other forever. Peer ports have no grace:
-	// peers are few, and must get through however many other connections wait.
-	clientGrace = time.Second
+	// clients that reconnect together would evict each other forever. It covers a full set of
+	// handshakes on a small machine. Peer ports have no grace: peers are few, and must get through
+	// however many other connections wait.
+	clientGrace = 3 * time.Second
 
 	// A rejected connection is drained within these limits before it is closed.
 	lingerTime  = time.Second
@@ -39,6 +40,7 @@ type listener struct {
 	running sync.WaitGroup
 	conns   chan net.Conn
 	errs    chan error
+	ended   chan struct{} // has room for one signal that a handshake has ended
 
 	mu         sync.Mutex
 	handshakes list.List // of handshake, the oldest first
@@ -53,7 +55,7 @@ type handshake struct {
 // completed a handshake, as *Conn. If plain is set, connections that do not
 // begin with a handshake are returned as they are. It must be closed.
 func (c *Credentials) Listen(inner net.Listener, plain bool) net.Listener {
-	l := &listener{Listener: inner, credentials: c, plain: plain, conns: make(chan net.Conn), errs: make(chan error)}
+	l := &listener{Listener: inner, credentials: c, plain: plain, conns: make(chan net.Conn), errs: make(chan error), ended: make(chan struct{}, 1)}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	l.running.Go(l.run)
 	return l
@@ -86,27 +88,48 @@ func (l *listener) run() {
 			case l.errs <- err: // the server decides whether to pause or to close
 			case <-l.ctx.Done():
 			}
-		} else if place := l.enter(conn); place != nil {
-			l.running.Go(func() { l.serve(conn, place) })
+			continue
 		}
+		place := l.enter(conn)
+		l.running.Go(func() { l.serve(conn, place) })
 	}
 }
 
-// enter counts a handshake. When there are too many, it closes the oldest
-// connection, or else the new one and returns nil.
+// enter counts a handshake. While there are too many, it waits for one to end or to lose its grace. Further clients
+// then wait in the kernel's queue, where they cost the process no memory.
 func (l *listener) enter(conn net.Conn) *list.Element {
+	for l.ctx.Err() == nil {
+		grace := l.makeRoom()
+		if grace <= 0 {
+			break
+		}
+		select {
+		case <-l.ended:
+		case <-time.After(grace):
+		case <-l.ctx.Done():
+		}
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if config := &l.credentials.config; l.handshakes.Len() >= config.MaxHandshakes {
-		oldest := l.handshakes.Front().Value.(handshake)
-		if !config.Peers && time.Since(oldest.began) < clientGrace {
-			_ = conn.Close()
-			return nil
-		}
-		l.handshakes.Remove(l.handshakes.Front())
-		_ = oldest.conn.Close()
-	}
 	return l.handshakes.PushBack(handshake{conn, time.Now()})
+}
+
+// makeRoom closes the oldest connection if there are too many. If that one is still protected, it returns for how long.
+func (l *listener) makeRoom() (grace time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	config := &l.credentials.config
+	if l.handshakes.Len() < config.MaxHandshakes {
+		return 0
+	}
+	oldest := l.handshakes.Front().Value.(handshake)
+	grace = clientGrace - time.Since(oldest.began)
+	if grace > 0 && !config.Peers {
+		return grace
+	}
+	l.handshakes.Remove(l.handshakes.Front())
+	_ = oldest.conn.Close()
+	return 0
 }
 
 // serve passes a connection on to Accept, or closes it.
@@ -119,6 +142,10 @@ func (l *listener) serve(conn net.Conn, place *list.Element) {
 	l.mu.Lock()
 	l.handshakes.Remove(place)
 	l.mu.Unlock()
+	select {
+	case l.ended <- struct{}{}:
+	default:
+	}
 	if err != nil {
 		_ = conn.Close()
 		return
