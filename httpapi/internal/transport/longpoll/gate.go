@@ -25,7 +25,8 @@ const (
 
 // gate hands out passes. A nil gate lets everything through.
 type gate struct {
-	free atomic.Int64 // passes; changed under mu. Invariant: 0 while a request waits
+	lifetime time.Duration // passTime, except in tests
+	free     atomic.Int64  // passes; changed under mu. Invariant: 0 while a request waits
 
 	mu         sync.Mutex // no other lock is taken under it
 	waiting    list.List  // of chan struct{}, the oldest first
@@ -37,7 +38,7 @@ func newGate(bytes int) *gate {
 	if bytes == 0 {
 		return nil
 	}
-	g := new(gate)
+	g := &gate{lifetime: passTime}
 	g.free.Store(int64(max(bytes/passBytes, 1)))
 	return g
 }
@@ -61,7 +62,7 @@ func (g *gate) enter() (leave func()) {
 	if granted := g.takeOrQueue(); granted != nil {
 		<-granted
 	}
-	expiry := time.AfterFunc(passTime, g.handOn)
+	expiry := time.AfterFunc(g.lifetime, g.handOn)
 	return func() {
 		if expiry.Stop() {
 			g.handOn()

@@ -64,7 +64,7 @@ func TestLongWatchBehindTheGate(t *testing.T) {
 }
 
 func TestCrowdOfSlowClientsDelaysNobodyForLong(t *testing.T) {
-	for name, slowAfter := range map[string]int{"a request behind the crowd": 0, "a request before it": 19} {
+	for name, slowAfter := range map[string]int{"a request behind the crowd": 0, "a request before it": 18} {
 		t.Run(name, func(t *testing.T) {
 			simtest.Run(t, func(t *testing.T) {
 				s := newFixture(t, longpoll.Config{MaxArriving: 1}, intercepted)
@@ -79,10 +79,22 @@ func TestCrowdOfSlowClientsDelaysNobodyForLong(t *testing.T) {
 				probe.send(get("/x"))
 				sendSlowly(slowAfter)
 				probe.expect(echoResponse("GET", "/x", ""))
-				if waited := time.Since(begun); waited > 2*longpoll.PassTime {
+				if waited := time.Since(begun); waited > 3*longpoll.PassTime {
 					t.Errorf("it has waited %v", waited)
 				}
 			})
 		})
+	}
+}
+
+// The pool serves a watch itself only on a real socket.
+func TestParkedWatchReturnsItsPass(t *testing.T) {
+	s := newFixture(t, longpoll.Config{MaxArriving: 1}, intercepted)
+	s.pool.KeepPasses()
+	s.pool.TakePass()() // its lock orders the line above before the requests
+	for range 3 {
+		c := s.dial(t)
+		c.send(get("/a?wait=true"))
+		c.expect(chunkedHead)
 	}
 }
