@@ -13,6 +13,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -44,6 +45,24 @@ func (p *program) doOnceConnected(op string, a args, kind string) {
 	}
 }
 
+// feedableConn is a server's connection whose input the test can replace.
+type feedableConn struct {
+	net.Conn
+	input io.Reader
+}
+
+func (c *feedableConn) Read(p []byte) (int, error) { return c.input.Read(p) }
+
+type feedableListener struct{ net.Listener }
+
+func (l feedableListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return &feedableConn{Conn: conn, input: conn}, nil
+}
+
 // A write moves on after any failed handshake, because nothing was sent, but not if TLS fails after the request.
 func TestE2EFailedHandshake(t *testing.T) {
 	t.Parallel()
@@ -69,10 +88,11 @@ func TestE2EFailedHandshake(t *testing.T) {
 	}
 
 	var received atomic.Int64
-	breaking := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	breaking := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		received.Add(1)
 		conn, _, _ := http.NewResponseController(w).Hijack()
-		raw := conn.(*tls.Conn).NetConn().(*net.TCPConn)
+		fed := conn.(*tls.Conn).NetConn().(*feedableConn)
+		raw := fed.Conn.(*net.TCPConn)
 		defer raw.Close()
 		switch path.Base(r.URL.Path) {
 		case "garbled":
@@ -81,13 +101,18 @@ func TestE2EFailedHandshake(t *testing.T) {
 			_ = raw.SetLinger(0)
 		case "notified":
 			_ = conn.Close()
+		case "alerted": // The server sends the alert protocol_version, which the JDK reports as a failed handshake.
+			fed.input = strings.NewReader("this is not a TLS record")
+			_, _ = conn.Read(make([]byte, 1))
 		}
 	}))
+	breaking.Listener = feedableListener{breaking.Listener}
+	breaking.StartTLS()
 	defer breaking.Close()
 	for _, l := range drivers.Languages() {
 		p := startProgram(t, l)
 		p.do("open", args{"endpoints": []string{breaking.URL}, "ca_file": caFileOf(t, breaking)}).ok()
-		for _, key := range []string{"/garbled", "/reset", "/notified", "/closed"} {
+		for _, key := range []string{"/garbled", "/reset", "/notified", "/alerted", "/closed"} {
 			received.Store(0)
 			p.doOnceConnected("delete", args{"key": key}, "OutcomeUnknown")
 			if count := received.Load(); count != 1 {

@@ -1,10 +1,13 @@
 import io.github.witan_kv.witan.*;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.lang.reflect.Constructor;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
+import java.security.NoSuchAlgorithmException;
 import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -19,6 +22,8 @@ import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManagerFactory;
 
 /** Checks the parts of the Java API that the drivers' protocol cannot express. java_test.go runs each check. */
@@ -45,6 +50,7 @@ final class ApiChecks {
             case "exceptions" -> exceptions();
             case "parser" -> parser(client);
             case "builder" -> builder(endpoint);
+            case "engine" -> engine();
             default -> throw new IllegalArgumentException("unknown check " + name);
         }
     }
@@ -241,6 +247,38 @@ final class ApiChecks {
         System.setProperty("jdk.httpclient.enableAllMethodRetry", "true");
         fails(IllegalStateException.class, () -> Client.builder().endpoints(endpoint).build());
         System.clearProperty("jdk.httpclient.enableAllMethodRetry");
+    }
+
+    /** Only a race in the JDK's client asks for the protocol after a failure, so this check asks the engine itself. */
+    private static void engine() {
+        ByteBuffer scratch = ByteBuffer.allocate(1 << 16);
+        SSLEngine reader = guardedEngineAfterHello();
+        ByteBuffer closeNotify = ByteBuffer.wrap(new byte[] {21, 3, 3, 0, 2, 1, 0});
+        SSLException ofUnwrap = fails(SSLException.class, () -> reader.unwrap(closeNotify, scratch));
+        equal(ofUnwrap, fails(UncheckedIOException.class, reader::getApplicationProtocol).getCause());
+
+        // A task fails, as for a bad certificate, and the next call throws its exception.
+        SSLEngine writer = guardedEngineAfterHello();
+        ByteBuffer emptyServerHello = ByteBuffer.wrap(new byte[] {22, 3, 3, 0, 4, 2, 0, 0, 0});
+        SSLException ofWrap = fails(SSLException.class, () -> {
+            writer.unwrap(emptyServerHello, scratch);
+            writer.getDelegatedTask().run();
+            writer.wrap(ByteBuffer.allocate(0), scratch);
+        });
+        equal(ofWrap, fails(UncheckedIOException.class, writer::getApplicationProtocol).getCause());
+    }
+
+    private static SSLEngine guardedEngineAfterHello() {
+        try {
+            Constructor<?> constructor = Class.forName("io.github.witan_kv.witan.GuardedEngine").getDeclaredConstructor(SSLEngine.class);
+            constructor.setAccessible(true);
+            SSLEngine engine = (SSLEngine) constructor.newInstance(SSLContext.getDefault().createSSLEngine());
+            engine.setUseClientMode(true);
+            engine.wrap(ByteBuffer.allocate(0), ByteBuffer.allocate(1 << 16));
+            return engine;
+        } catch (ReflectiveOperationException | NoSuchAlgorithmException | SSLException e) {
+            throw new AssertionError(e);
+        }
     }
 
     private static void equal(Object want, Object got) {

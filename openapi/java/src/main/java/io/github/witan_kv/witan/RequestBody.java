@@ -10,7 +10,8 @@ import java.util.concurrent.Flow;
  * The body of one attempt, which also knows whether the attempt may have reached the server.
  *
  * <p>The JDK cannot write a request's head without asking for the body's length, and it asks only after it has
- * connected. The type of its exception says less: an alert gives an SSLException, in the TLS handshake or after it.
+ * connected; GuardedEngine makes that include the TLS handshake. The type of its exception says less: even an
+ * SSLHandshakeException can follow a request that the server has received.
  */
 final class RequestBody implements BodyPublisher {
     private final BodyPublisher content;

@@ -17,7 +17,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
-import javax.net.ssl.SSLHandshakeException;
 
 /**
  * Single HTTP requests, made with the JDK's client.
@@ -51,10 +50,8 @@ final class Transport {
                 .version(HttpClient.Version.HTTP_1_1)
                 .proxy(HttpClient.Builder.NO_PROXY)
                 .followRedirects(HttpClient.Redirect.NEVER)
+                .sslContext(GuardedContext.around(tls))
                 .connectTimeout(Duration.ofNanos(Time.nanos(connectTimeout)));
-        if (tls != null) {
-            builder.sslContext(tls);
-        }
         connections = new Connections(builder, workers);
     }
 
@@ -221,8 +218,7 @@ final class Transport {
                 return new CertificateException(endpoint + ": " + text, failure);
             }
         }
-        // If the peer closes during the handshake, the JDK still prepares the request, but has no keys to send it.
-        if (body.withdraw() || failure instanceof SSLHandshakeException) {
+        if (body.withdraw()) {
             return new UnavailableException(endpoint + ": cannot connect: " + failure, failure);
         }
         return new OutcomeUnknownException(endpoint + ": " + failure, failure);
