@@ -125,7 +125,8 @@ export class Endpoint {
    * @param {number} timeout
    * @returns {Promise<Response>}
    */
-  #exchange(attempt, { method, target, headers, body }, timeout) {
+  #exchange(attempt, outgoing, timeout) {
+    const { method, target, headers, body } = outgoing;
     return new Promise((resolve, reject) => {
       const path = this.#prefix + target;
       const request = (this.#isSecure ? https : http).request({ ...this.#address, agent: this.#agent, method, path, headers });
@@ -136,7 +137,11 @@ export class Endpoint {
       const end = (failure) => {
         hasEnded = true;
         reject(this.#classify(failure, request.socket, isSent));
-        request.destroy(); // the member removes a waiter only when its connection closes
+        // The member removes a waiter only when its connection closes. A request without a socket is destroyed when it
+        // gets one, because Node would otherwise keep that connection, and #established would never learn of it.
+        if (request.socket) {
+          request.destroy();
+        }
       };
       /** @param {Error} failure */
       const fail = (failure) => {
@@ -155,8 +160,21 @@ export class Endpoint {
 
       const ignoreCancellation = attempt.onCancel(() => end(new Error("the request was cancelled")));
       attempt.onCancel(scheduleTimeout(timeout, () => fail(new Error(`no response within ${Math.round(timeout)} ms`))));
-      request.on("error", fail);
+      request.on("error", (failure) => {
+        if (hasEnded || isSent || !request.reusedSocket) {
+          fail(failure);
+          return;
+        }
+        // The member has just closed this idle connection, so the request starts again on a new one.
+        hasEnded = true;
+        this.#closeIdleConnections();
+        resolve(this.#exchange(attempt, outgoing, timeout));
+      });
       request.on("socket", (socket) => {
+        if (hasEnded) {
+          request.destroy();
+          return;
+        }
         if (this.#established.has(socket)) {
           transmit();
           return;

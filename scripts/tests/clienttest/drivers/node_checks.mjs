@@ -2,6 +2,7 @@
 // its command. An unhandled rejection ends that driver, and so fails the test.
 
 import assert from "node:assert/strict";
+import diagnostics from "node:diagnostics_channel";
 import dns from "node:dns";
 import { EventEmitter, getEventListeners, once } from "node:events";
 import fs from "node:fs";
@@ -29,6 +30,16 @@ async function withServer(respond, options, check) {
     server.closeAllConnections();
     await new Promise((resolve) => server.close(resolve));
   }
+}
+
+/** Runs action after the next request has chosen its socket, and before Node hands it over. */
+function beforeNextSocket(action) {
+  const channel = diagnostics.channel("http.client.request.created");
+  const onRequest = () => {
+    channel.unsubscribe(onRequest);
+    queueMicrotask(action);
+  };
+  channel.subscribe(onRequest);
 }
 
 export const CHECKS = {
@@ -271,6 +282,33 @@ export const CHECKS = {
       await client.get("/k");
       await client.get("/k");
       assert.equal(connections, 2);
+    });
+  },
+
+  // Node would keep the new connection of such a request for the next one.
+  async cancelledBeforeItsSocket() {
+    await withServer((_, response) => response.end('{"node":{}}'), {}, async (client) => {
+      const reading = new AbortController();
+      beforeNextSocket(() => reading.abort());
+      await assert.rejects(client.get("/k", { signal: reading.signal }), { name: "AbortError" });
+      // Another client's round trip outlasts the connecting.
+      await withServer((_, response) => response.end('{"node":{}}'), {}, (other) => other.get("/k"));
+      await client.get("/k");
+    });
+  },
+
+  // A member that stops closes its idle connections. Behind one address, a new connection reaches another member.
+  async closedBeforeItsUse() {
+    let requests = 0;
+    const respond = (_, response) => {
+      requests++;
+      response.end('{"node":{}}');
+    };
+    await withServer(respond, {}, async (client, server) => {
+      await client.get("/k");
+      beforeNextSocket(() => server.closeAllConnections());
+      await client.set("/k", "v");
+      assert.equal(requests, 2);
     });
   },
 
