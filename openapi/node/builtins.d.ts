@@ -50,6 +50,7 @@ declare module "node:http" {
   }
   interface ClientRequest {
     destroyed: boolean;
+    reusedSocket: boolean;
     writableFinished: boolean;
     socket: Socket | null;
     end(body?: Uint8Array): this;
@@ -97,6 +98,9 @@ declare module "node:process" {
 }
 
 declare module "node:tls" {
+  export class TLSSocket {
+    getProtocol(): string | null;
+  }
   export function createSecureContext(options: { ca?: string; cert?: string; key?: string }): unknown;
 }
 

@@ -4,6 +4,7 @@
 import { Buffer } from "node:buffer";
 import http from "node:http";
 import https from "node:https";
+import { TLSSocket } from "node:tls";
 
 import { scheduleTimeout } from "./clock.js";
 import { AuthError, CertificateError, OutcomeUnknownError, UnavailableError } from "./errors.js";
@@ -131,12 +132,13 @@ export class Endpoint {
       const path = this.#prefix + target;
       const request = (this.#isSecure ? https : http).request({ ...this.#address, agent: this.#agent, method, path, headers });
       let isSent = false;
+      let isWriteOverOldTLS = false;
       let hasEnded = false; // destroying the request emits a further error, which says nothing about the member
 
       /** @param {Error} failure */
       const end = (failure) => {
         hasEnded = true;
-        reject(this.#classify(failure, request.socket, isSent));
+        reject(this.#classify(failure, request.socket, { isSent, isWriteOverOldTLS }));
         // The member removes a waiter only when its connection closes. A request without a socket is destroyed when it
         // gets one, because Node would otherwise keep that connection, and #established would never learn of it.
         if (request.socket) {
@@ -154,6 +156,7 @@ export class Endpoint {
       const transmit = () => {
         if (!request.destroyed) {
           isSent = true;
+          isWriteOverOldTLS = method !== "GET" && request.socket instanceof TLSSocket && request.socket.getProtocol() !== "TLSv1.3";
           request.end(body);
         }
       };
@@ -220,16 +223,17 @@ export class Endpoint {
   /**
    * @param {Error & {code?: string}} failure
    * @param {object | null} socket
-   * @param {boolean} isSent
+   * @param {{isSent: boolean, isWriteOverOldTLS: boolean}} progress
    */
-  #classify(failure, socket, isSent) {
+  #classify(failure, socket, { isSent, isWriteOverOldTLS }) {
     const message = `${this.url}: ${failure.message.trim() || failure.code}`;
     const isUntrusted = socket !== null && Boolean(Reflect.get(socket, "authorizationError"));
     // With TLS 1.3, the server's alert about the client's certificate arrives only after the request.
     const isRejected = /alert (\w+ )?certificate|alert unknown ca/.test(failure.message);
     // An error of the HTTP parser carries the peer's bytes, and a peer that echoes has sent our password back.
     const details = "rawPacket" in failure ? {} : { cause: failure };
-    if (isUntrusted || isRejected) {
+    // Before TLS 1.3, a proxy can pass a write on, and then reject the certificate in a second handshake.
+    if ((isUntrusted || isRejected) && !isWriteOverOldTLS) {
       return new CertificateError(message, details);
     }
     return isSent ? new OutcomeUnknownError(message, details) : new UnavailableError(message, details);

@@ -11,7 +11,7 @@ import ssl
 import threading
 from collections import deque
 from dataclasses import dataclass
-from typing import Any, Iterator
+from typing import Any, Iterator, cast
 from urllib.parse import urlsplit
 
 from ._errors import (
@@ -97,14 +97,17 @@ class Endpoint:
         """
         head = f"{method} {self._prefix}{target} HTTP/1.1\r\nHost: {self._authority}\r\n{headers}Content-Length: {len(body)}\r\n\r\n"
         sock = None
+        is_write_over_old_tls = False
         try:
             sock = self._take_idle() or self._connect(scope, timeout)
+            if self._tls and method != "GET":
+                is_write_over_old_tls = cast(ssl.SSLSocket, sock).version() != "TLSv1.3"
             response = self._exchange(scope, sock, head.encode() + body, timeout)
         except OSError as failure:
             # Behind one address, the idle connections may lead to the same dead member, and each would cost a retry.
             if not scope.cancelled:
                 self._close_idle()
-            raise self._classify(failure, sent=sock is not None) from failure
+            raise self._classify(failure, sent=sock is not None, is_write_over_old_tls=is_write_over_old_tls) from failure
         member_fails = response.status >= 500 and response.status != 501
         if member_fails:  # for example, it is cut off, and a new connection may reach another one
             self._close_idle()
@@ -126,8 +129,9 @@ class Endpoint:
             while True:
                 self._idle.pop().close()
 
-    def _classify(self, failure: Exception, sent: bool) -> WitanError:
-        if is_about_certificate(failure):
+    def _classify(self, failure: Exception, sent: bool, is_write_over_old_tls: bool) -> WitanError:
+        # Before TLS 1.3, a proxy can pass a write on, and then reject the certificate in a second handshake.
+        if is_about_certificate(failure) and not is_write_over_old_tls:
             return CertificateError(f"{self.url}: {failure}")
         return (OutcomeUnknownError if sent else UnavailableError)(f"{self.url}: {failure}")
 

@@ -11,12 +11,16 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/testutil/binaries"
+	"github.com/witan-kv/witan/internal/testutil/freeport"
+	"github.com/witan-kv/witan/internal/testutil/launch"
 	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/scripts/internal/drivers"
 	"github.com/witan-kv/witan/scripts/internal/procs"
@@ -123,4 +127,74 @@ func TestE2EFailedHandshake(t *testing.T) {
 	for _, write := range writes {
 		write.ok()
 	}
+}
+
+// With TLS 1.3, the rejection arrives after the write was sent, yet its outcome is certain.
+func TestE2EMissingClientCertificate(t *testing.T) {
+	t.Parallel()
+	trusted := httptest.NewTLSServer(nil) // only for its certificate
+	defer trusted.Close()
+	config := &tls.Config{Certificates: trusted.TLS.Certificates, ClientAuth: tls.RequireAnyClientCert}
+	address := serveTCP(t, func(conn net.Conn) {
+		_ = tls.Server(conn, config).HandshakeContext(t.Context())
+		staySilent(conn) // a reset could overtake the alert
+	})
+	eachLanguage(t, func(t *testing.T, l drivers.Language) {
+		p := startProgram(t, l)
+		p.do("open", args{"endpoints": []string{"https://" + address}, "ca_file": caFileOf(t, trusted)}).ok()
+		p.doOnceConnected("set", args{"key": "/k", "value": "v"}, "Certificate")
+		if l.Name == "node" {
+			wantNodeToExit(t, p)
+		}
+	})
+}
+
+// With TLS 1.2, a proxy can start a second handshake and reject the client after it has passed a write on.
+func TestE2ECertificateRejectedAfterTheRequest(t *testing.T) {
+	t.Parallel()
+	s := secureSite{t: t, dir: t.TempDir()}
+	s.shell(`for name in server client; do
+		openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout $name.key -out $name.crt -subj /CN=$name -addext subjectAltName=IP:127.0.0.1
+	done`)
+	eachLanguage(t, func(t *testing.T, l drivers.Language) {
+		address := freeport.Address(t)
+		cmd := exec.Command(binaries.Program(t, "openssl"), "s_server", "-accept", address, "-nbio", "-tls1_2", "-no_resumption_on_reneg",
+			"-cert", "server.crt", "-key", "server.key", "-verify_return_error")
+		cmd.Dir = s.dir
+		commands, err := cmd.StdinPipe()
+		must(t, err)
+		server := launch.ForTest(t, cmd)
+		server.Await(t, "it listens", func() bool { return strings.Contains(server.Log(), "ACCEPT") })
+
+		p := startProgram(t, l)
+		p.do("open", args{
+			"endpoints": []string{"https://" + address},
+			"ca_file":   s.dir + "/server.crt", "cert_file": s.dir + "/client.crt", "key_file": s.dir + "/client.key",
+		}).ok()
+		wantRejection := func(op, key, kind string) {
+			request := p.do(op, args{"key": key})
+			var result drivers.Line
+			rejected := 0
+			server.Await(t, "the call ends", func() bool {
+				// The JDK repeats a read by itself.
+				if strings.Count(server.Log(), "/v2/keys"+key) > rejected {
+					rejected++
+					_, err := io.WriteString(commands, "R\n") // renegotiate, and ask for a certificate
+					must(t, err)
+				}
+				line, err := request.Next(0)
+				if line.Error == "Unavailable" && rejected == 0 { // see doOnceConnected
+					request = p.do(op, args{"key": key})
+					return false
+				}
+				result = line
+				return err == nil
+			})
+			if result.Error != kind || !strings.Contains(result.Message, "alert") {
+				t.Errorf("%s: got the error %q (%s), want %q because of an alert", op, result.Error, result.Message, kind)
+			}
+		}
+		wantRejection("delete", "/written", "OutcomeUnknown")
+		wantRejection("get", "/read", "Certificate")
+	})
 }

@@ -3,14 +3,6 @@
 package clienttest
 
 import (
-	"crypto/tls"
-	"encoding/pem"
-	"io"
-	"log"
-	"net/http"
-	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/witan-kv/witan/internal/testutil/poll"
@@ -28,7 +20,7 @@ func wantNodeToExit(t *testing.T, p *program) {
 	}
 }
 
-// The checks are in drivers/node_checks.mjs.
+// The checks are in drivers/node_checks.mjs and drivers/node_connection_checks.mjs.
 func TestE2ENodeChecks(t *testing.T) {
 	t.Parallel()
 	l := language(t, "node")
@@ -88,21 +80,4 @@ func TestE2ENodeAbortedWaits(t *testing.T) {
 	abort(late)
 	wantNodeToExit(t, p)
 	wantText(t, s.request(t, "GET", "/v2/locks/late", ""), `"holderCount":0`)
-}
-
-// With TLS 1.3 the rejection arrives after the write was sent, yet its outcome is certain.
-func TestE2ENodeMissingClientCertificate(t *testing.T) {
-	t.Parallel()
-	l := language(t, "node")
-	server := httptest.NewUnstartedServer(http.NotFoundHandler())
-	server.TLS = &tls.Config{ClientAuth: tls.RequireAnyClientCert}
-	server.Config.ErrorLog = log.New(io.Discard, "", 0)
-	server.StartTLS()
-	defer server.Close()
-	ca := filepath.Join(t.TempDir(), "ca.crt")
-	must(t, os.WriteFile(ca, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600))
-	p := startProgram(t, l)
-	p.do("open", args{"endpoints": []string{server.URL}, "ca_file": ca}).ok()
-	wantText(t, p.do("set", args{"key": "/k", "value": "v"}).fails("Certificate"), "certificate required")
-	wantNodeToExit(t, p)
 }

@@ -17,6 +17,15 @@ import javax.net.ssl.SSLSession;
  * sent, and a write would not move on to the next endpoint. So getApplicationProtocol throws in that case.
  */
 final class GuardedEngine extends SSLEngine {
+    /** Before TLS 1.3, a proxy can pass a write on, and then reject the certificate in a second handshake. */
+    static final class LateFailure extends SSLException {
+        private static final long serialVersionUID = 1;
+
+        LateFailure(SSLException cause) {
+            super(cause.getMessage(), cause);
+        }
+    }
+
     private static final String BEFORE_HANDSHAKE = "SSL_NULL_WITH_NULL_NULL"; // see SSLEngine.getSession
 
     private final SSLEngine engine;
@@ -30,7 +39,7 @@ final class GuardedEngine extends SSLEngine {
 
     @Override
     public synchronized String getApplicationProtocol() {
-        if (!engine.getSession().getCipherSuite().equals(BEFORE_HANDSHAKE)) {
+        if (isEstablished()) {
             return engine.getApplicationProtocol();
         }
         // The caller may get this exception instead of the first one, which tells a bad certificate from an outage.
@@ -42,8 +51,7 @@ final class GuardedEngine extends SSLEngine {
         try {
             return engine.wrap(sources, offset, length, target);
         } catch (SSLException e) {
-            noteFailure(e);
-            throw e;
+            throw failed(e);
         }
     }
 
@@ -52,15 +60,21 @@ final class GuardedEngine extends SSLEngine {
         try {
             return engine.unwrap(source, targets, offset, length);
         } catch (SSLException e) {
-            noteFailure(e);
-            throw e;
+            throw failed(e);
         }
     }
 
-    private void noteFailure(SSLException failure) {
+    /** Notes a failure, and returns the exception to throw for it. */
+    private SSLException failed(SSLException failure) {
         if (firstFailure == null) {
             firstFailure = failure;
         }
+        boolean canRenegotiate = isEstablished() && !engine.getSession().getProtocol().equals("TLSv1.3");
+        return canRenegotiate ? new LateFailure(failure) : failure;
+    }
+
+    private boolean isEstablished() {
+        return !engine.getSession().getCipherSuite().equals(BEFORE_HANDSHAKE);
     }
 
     // The rest only forwards. The inherited setSSLParameters would drop the check of the host name.

@@ -73,7 +73,7 @@ final class Transport {
             return checkServed(endpoint, response);
         } catch (ExecutionException e) {
             connections.dropIdle(pool, endpoint);
-            throw classify(endpoint, body, e.getCause());
+            throw classify(endpoint, request, body, e.getCause());
         } catch (TimeoutException e) {
             connections.dropIdle(pool, endpoint);
             throw failure(body, endpoint + ": timed out", e);
@@ -209,8 +209,11 @@ final class Transport {
         throw new OutcomeUnknownException(message, status, error.code(), -1);
     }
 
-    private static WitanException classify(Endpoint endpoint, RequestBody body, Throwable failure) {
+    private static WitanException classify(Endpoint endpoint, Request request, RequestBody body, Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof GuardedEngine.LateFailure && request.isWrite() && !body.withdraw()) {
+                return new OutcomeUnknownException(endpoint + ": " + cause.getMessage(), failure);
+            }
             String text = String.valueOf(cause.getMessage());
             // With TLS 1.3, the server's alert about the client's certificate arrives only after the request.
             boolean isRejected = cause instanceof SSLException && text.matches(".*alert: (\\w*certificate\\w*|unknown_ca).*");
