@@ -167,6 +167,28 @@ func testLimitedUser(t *testing.T, p *program) {
 	p.do("work", args{"name": "mail"}).fails("Auth")
 }
 
+// Otherwise the mistake would look like an outage, and a program would start from its cache.
+func TestE2EKeyOfAnotherCertificate(t *testing.T) {
+	t.Parallel()
+	s := secureSite{t: t, dir: t.TempDir()}
+	s.shell(`for name in own other; do
+		create() { kind=$1; shift; openssl req -x509 -nodes -subj /CN=app -keyout $name-$kind.key -out $name-$kind.crt -newkey "$@"; }
+		create ec ec -pkeyopt ec_paramgen_curve:P-384
+		create rsa rsa:2048
+		create ed ed25519
+	done`)
+	eachLanguage(t, func(t *testing.T, l drivers.Language) {
+		p := startProgram(t, l)
+		open := func(certificate, key string) call {
+			return p.do("open", args{"endpoints": []string{"127.0.0.1:1"}, "cert_file": s.dir + certificate, "key_file": s.dir + key})
+		}
+		for _, kind := range []string{"ec", "rsa", "ed"} {
+			open("/own-"+kind+".crt", "/own-"+kind+".key").ok()
+			open("/own-"+kind+".crt", "/other-"+kind+".key").fails("Certificate")
+		}
+	})
+}
+
 // The certificate is trusted, but it is for another host.
 func TestE2ECertificateOfAnotherHost(t *testing.T) {
 	t.Parallel()

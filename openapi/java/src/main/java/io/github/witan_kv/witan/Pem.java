@@ -9,6 +9,8 @@ import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyStore;
 import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.Signature;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
 import java.security.spec.PKCS8EncodedKeySpec;
@@ -16,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -29,6 +32,7 @@ import javax.net.ssl.TrustManagerFactory;
 final class Pem {
     private static final Pattern PKCS8 = Pattern.compile("-----BEGIN PRIVATE KEY-----([^-]+)-----END PRIVATE KEY-----");
     private static final Pattern CERTIFICATE = Pattern.compile("-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----");
+    private static final Map<String, String> SIGNATURE_OF_KEY = Map.of("RSA", "SHA256withRSA", "EC", "SHA256withECDSA", "EdDSA", "EdDSA");
     private static final char[] NO_PASSWORD = {}; // the key store exists only in memory
 
     private Pem() {}
@@ -66,11 +70,30 @@ final class Pem {
         }
         PKCS8EncodedKeySpec encoded = new PKCS8EncodedKeySpec(Base64.getMimeDecoder().decode(block.group(1)));
         PrivateKey key = KeyFactory.getInstance(chain[0].getPublicKey().getAlgorithm()).generatePrivate(encoded);
+        checkPair(key, chain[0].getPublicKey());
         KeyStore store = emptyStore();
         store.setKeyEntry("client", key, NO_PASSWORD, chain);
         KeyManagerFactory factory = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
         factory.init(store, NO_PASSWORD);
         return factory.getKeyManagers();
+    }
+
+    /** The JDK accepts any key, and the server's rejection of a wrong one looks like an outage. */
+    private static void checkPair(PrivateKey key, PublicKey ofCertificate) throws IOException, GeneralSecurityException {
+        String algorithm = SIGNATURE_OF_KEY.get(key.getAlgorithm());
+        if (algorithm == null) {
+            return;
+        }
+        byte[] message = {1};
+        Signature signer = Signature.getInstance(algorithm);
+        signer.initSign(key);
+        signer.update(message);
+        Signature verifier = Signature.getInstance(algorithm);
+        verifier.initVerify(ofCertificate);
+        verifier.update(message);
+        if (!verifier.verify(signer.sign())) {
+            throw new IOException("the key belongs to another certificate");
+        }
     }
 
     /** Skips other blocks, because one file may hold both the certificate and its key. */
