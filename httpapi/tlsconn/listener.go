@@ -9,6 +9,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/witan-kv/witan/internal/util/wakeup"
 )
 
 const (
@@ -40,7 +42,7 @@ type listener struct {
 	running sync.WaitGroup
 	conns   chan net.Conn
 	errs    chan error
-	ended   chan struct{} // has room for one signal that a handshake has ended
+	ended   wakeup.Signal // a handshake has ended
 
 	mu         sync.Mutex
 	handshakes list.List // of handshake, the oldest first
@@ -55,7 +57,7 @@ type handshake struct {
 // completed a handshake, as *Conn. If plain is set, connections that do not
 // begin with a handshake are returned as they are. It must be closed.
 func (c *Credentials) Listen(inner net.Listener, plain bool) net.Listener {
-	l := &listener{Listener: inner, credentials: c, plain: plain, conns: make(chan net.Conn), errs: make(chan error), ended: make(chan struct{}, 1)}
+	l := &listener{Listener: inner, credentials: c, plain: plain, conns: make(chan net.Conn), errs: make(chan error), ended: wakeup.New()}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	l.running.Go(l.run)
 	return l
@@ -142,10 +144,7 @@ func (l *listener) serve(conn net.Conn, place *list.Element) {
 	l.mu.Lock()
 	l.handshakes.Remove(place)
 	l.mu.Unlock()
-	select {
-	case l.ended <- struct{}{}:
-	default:
-	}
+	l.ended.Wake()
 	if err != nil {
 		_ = conn.Close()
 		return
