@@ -167,7 +167,7 @@ func testLimitedUser(t *testing.T, p *program) {
 	p.do("work", args{"name": "mail"}).fails("Auth")
 }
 
-// Otherwise the mistake would look like an outage, and a program would start from its cache.
+// A client refuses a key that does not match its certificate. The server's rejection would look like an outage.
 func TestE2EKeyOfAnotherCertificate(t *testing.T) {
 	t.Parallel()
 	s := secureSite{t: t, dir: t.TempDir()}

@@ -240,6 +240,5 @@ export const CHECKS = {
     assert.equal((await queue.claim({ timeout: 0 })).attempt, 1);
   },
 
-  // An abort says nothing about the member, so the other connections stay.
   ...CONNECTION_CHECKS,
 };

@@ -37,6 +37,7 @@ function beforeNextSocket(action) {
 }
 
 export const CONNECTION_CHECKS = {
+  // An abort says nothing about the member, so the other connections stay.
   async idleConnections() {
     const stalling = new AbortController();
     const respond = (request, response) => (request.url.includes("stalled") ? stalling.abort() : response.end('{"node":{}}'));
@@ -51,7 +52,7 @@ export const CONNECTION_CHECKS = {
     });
   },
 
-  // Node would keep the new connection of such a request for the next one.
+  // Node keeps the new connection of a request that is destroyed so early, and gives it to the next request.
   async cancelledBeforeItsSocket() {
     await withServer((_, response) => response.end('{"node":{}}'), {}, async (client) => {
       const reading = new AbortController();

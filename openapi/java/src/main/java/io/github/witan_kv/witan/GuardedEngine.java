@@ -17,7 +17,10 @@ import javax.net.ssl.SSLSession;
  * sent, and a write would not move on to the next endpoint. So getApplicationProtocol throws in that case.
  */
 final class GuardedEngine extends SSLEngine {
-    /** Before TLS 1.3, a proxy can pass a write on, and then reject the certificate in a second handshake. */
+    /**
+     * A failure after the first handshake, with a protocol before TLS 1.3. Even if it concerns a certificate, a write
+     * may have been applied, because a proxy can pass the write on and then begin a second handshake.
+     */
     static final class LateFailure extends SSLException {
         private static final long serialVersionUID = 1;
 
