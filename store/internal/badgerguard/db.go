@@ -78,14 +78,19 @@ func (d *DB) ReadErr() error { return d.compactions.err() }
 
 // Close closes the database. If a table was lost, it returns that error and leaves Badger open
 // with its compactions blocked, so that the files needed for the rollback are kept. It also leaves
-// Badger open after a failed fsync of new values.
+// Badger open after a failed fsync of new values. It returns any failure that occurs while it runs,
+// because nobody asks a closed database for Err.
 func (d *DB) Close() error {
+	hadFailed := d.Err() != nil
 	err := d.stop()
 	if err == nil {
 		// Badger has written its last memtable to a table.
 		if m, err := readManifest(d.dir); err == nil {
 			_, highest := m.live()
 			d.recordProgress(progress{table: highest})
+		}
+		if !hadFailed {
+			err = d.Err()
 		}
 	}
 	return errors.Join(err, d.releaseFiles())

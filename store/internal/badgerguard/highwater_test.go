@@ -3,6 +3,10 @@ package badgerguard
 import (
 	"errors"
 	"math"
+	"os"
+	"path/filepath"
+	"runtime"
+	"syscall"
 	"testing"
 
 	"github.com/witan-kv/witan/internal/testutil/poll"
@@ -21,5 +25,21 @@ func TestNextPollRecordsANewTable(t *testing.T) {
 	must(t, d.Poll())
 	if err := d.highWater.verify(withoutTable); !errors.Is(err, ErrDamaged) {
 		t.Errorf("a manifest without the table gives %v", err)
+	}
+}
+
+// An import closes its database and opens it again, so only Close can report that the disk is failing.
+func TestCloseReportsAFailedSyncOfTheMark(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("it needs a file that can be written and not synced")
+	}
+	t.Parallel()
+	dir := t.TempDir()
+	must(t, os.Symlink(os.DevNull, filepath.Join(dir, highWaterFile)))
+	d := mustOpen(t, dir)
+	d.set("/k", "v")
+	must(t, d.Err())
+	if err := d.Close(); !errors.Is(err, syscall.EINVAL) {
+		t.Errorf("Close returns %v", err)
 	}
 }
