@@ -136,6 +136,36 @@ func (c *Cluster) Stop(i int) {
 	}
 }
 
+// Crash ends member i as the others see kill -9: its connections are reset at once, and it hands nothing over.
+// It works only in simulated time, and returns while the member's goroutines still run. The function that it returns
+// waits for their end, and must be called before a Restart. The member's files are those of a clean stop.
+func (c *Cluster) Crash(i int) (reap func()) {
+	c.tb.Helper()
+	n := c.Nodes[i]
+	c.Nodes[i] = nil
+	c.SetLinks(i, simtest.Link{Firewall: simtest.Reject})
+	closed := make(chan error, 1)
+	go func() { closed <- n.Close() }()
+	reap = sync.OnceFunc(func() {
+		if err := <-closed; err != nil {
+			c.tb.Errorf("stop member %d: %v", i, err)
+		}
+		c.SetLinks(i, simtest.Link{})
+	})
+	c.tb.Cleanup(reap)
+	return reap
+}
+
+// SetLinks changes the links between member i and all others, in both directions.
+func (c *Cluster) SetLinks(i int, l simtest.Link) {
+	c.tb.Helper()
+	for other := range c.configs {
+		if other != i {
+			simtest.SetLinks([]*simtest.Host{c.Host(i)}, []*simtest.Host{c.Host(other)}, l)
+		}
+	}
+}
+
 // Restart starts stopped members and returns when they have caught up.
 func (c *Cluster) Restart(members ...int) {
 	c.tb.Helper()

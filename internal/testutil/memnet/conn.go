@@ -21,6 +21,7 @@ const (
 type pipe struct {
 	way      *way
 	dialed   *way      // on which the connection was opened
+	resets   int       // of dialed, at that time
 	segments []segment // in the order of their writing, which a change of the delay does not alter
 	unread   int
 	ended    bool // the last segment is empty, and stands for the end
@@ -37,6 +38,8 @@ type segment struct {
 }
 
 func (p *pipe) cut() bool { return p.way.Cut || p.dialed.Firewall == DropAll }
+
+func (p *pipe) wasReset() bool { return p.resets != p.dialed.resets }
 
 func (p *pipe) add(data []byte) {
 	p.segments = append(p.segments, segment{bytes.Clone(data), p.way.arrival(len(data)), p.way.heals})
@@ -94,6 +97,8 @@ func (c *conn) Read(b []byte) (int, error) {
 			return 0, opError("read", c.remote, net.ErrClosed)
 		case passed(p.readDeadline):
 			return 0, opError("read", c.remote, os.ErrDeadlineExceeded)
+		case p.wasReset():
+			return 0, opError("read", c.remote, os.NewSyscallError("read", syscall.ECONNRESET))
 		}
 		n, next, ended := p.take(b)
 		switch {
@@ -124,6 +129,8 @@ func (c *conn) Write(b []byte) (n int, _ error) {
 			return n, opError("write", c.remote, os.ErrDeadlineExceeded)
 		case n == len(b):
 			return n, nil
+		case p.wasReset():
+			return n, opError("write", c.remote, os.NewSyscallError("write", syscall.ECONNRESET))
 		case p.deserted && !p.cut() && !c.in.cut():
 			return n, opError("write", c.remote, os.NewSyscallError("write", syscall.EPIPE))
 		case room > 0:

@@ -36,6 +36,7 @@ type Firewall int
 const (
 	DropNew Firewall = iota + 1 // open connections go on, as with ufw or a security group
 	DropAll
+	Reject // open connections are reset and new ones refused, as when a process or its proxy has ended
 )
 
 // way is a Link in use.
@@ -43,7 +44,10 @@ type way struct {
 	Link
 	busyUntil time.Time // when the data written so far has left
 	heals     int       // how often the network was healed
+	resets    int       // how often Reject has ended the connections that were opened on this way
 }
+
+func (w *way) dropsNew() bool { return w.Firewall == DropNew || w.Firewall == DropAll }
 
 // arrival returns when n bytes that are written now arrive.
 func (w *way) arrival(n int) time.Time {
@@ -96,7 +100,11 @@ func (n *Network) Masquerade(host, gateway netip.Addr) {
 func (n *Network) SetLink(from, to netip.Addr, l Link) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.wayLocked(from, to).Link = l
+	w := n.wayLocked(from, to)
+	w.Link = l
+	if l.Firewall == Reject {
+		w.resets++
+	}
 	n.relinked.raise()
 }
 
@@ -105,7 +113,7 @@ func (n *Network) Heal() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, w := range n.ways {
-		*w = way{heals: w.heals + 1}
+		*w = way{heals: w.heals + 1, resets: w.resets}
 	}
 	n.relinked.raise()
 }
@@ -160,17 +168,19 @@ func (n *Network) Dial(ctx context.Context, from netip.Addr, to netip.AddrPort) 
 	for ctx.Err() == nil && !passed(answered) {
 		n.waitLocked(ctx.Done(), answered)
 	}
-	for ctx.Err() == nil && (out.Cut || back.Cut || out.Firewall != 0 || n.vacant[to.Addr()]) {
+	for ctx.Err() == nil && (out.Cut || back.Cut || out.dropsNew() || n.vacant[to.Addr()]) {
 		n.waitLocked(ctx.Done())
 	}
 	if err := ctx.Err(); err != nil {
 		return nil, opError("dial", to, err)
 	}
 	l := n.listeners[to]
-	if l == nil {
+	if l == nil || out.Firewall == Reject {
 		return nil, opError("dial", to, os.NewSyscallError("connect", syscall.ECONNREFUSED))
 	}
-	local, up, down := n.freeAddressLocked(from), &pipe{way: out, dialed: out}, &pipe{way: back, dialed: out}
+	local := n.freeAddressLocked(from)
+	up := &pipe{way: out, dialed: out, resets: out.resets}
+	down := &pipe{way: back, dialed: out, resets: out.resets}
 	source := netip.AddrPortFrom(cmp.Or(n.gateways[from], from), local.Port())
 	l.backlog = append(l.backlog, &conn{network: n, local: to, remote: source, in: up, out: down})
 	l.changed.raise()

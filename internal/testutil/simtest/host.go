@@ -18,6 +18,7 @@ type Link = memnet.Link
 const (
 	DropNew = memnet.DropNew
 	DropAll = memnet.DropAll
+	Reject  = memnet.Reject
 )
 
 // Host is a simulated machine, with an address and a disk. It is safe for concurrent use.

@@ -81,11 +81,14 @@ func (w *World) NewHost() *Host {
 }
 
 // Partition cuts the links between the hosts of two sides, in both directions, until Heal.
-func Partition(side, other []*Host) {
+func Partition(side, other []*Host) { SetLinks(side, other, Link{Cut: true}) }
+
+// SetLinks changes the links between the hosts of two sides, in both directions.
+func SetLinks(side, other []*Host, l Link) {
 	for _, a := range side {
 		for _, b := range other {
-			a.SetLink(b, Link{Cut: true})
-			b.SetLink(a, Link{Cut: true})
+			a.SetLink(b, l)
+			b.SetLink(a, l)
 		}
 	}
 }
