@@ -108,17 +108,6 @@ func (t *Transport) receiveBatch(sender *caller, batch pb.MessageBatch) error {
 	return nil
 }
 
-// Campaign makes this member's replica of a group start an election now, as in a leadership
-// transfer (Raft §3.10).
-func (t *Transport) Campaign(shard uint64) {
-	t.mu.Lock()
-	started := t.started
-	t.mu.Unlock()
-	if started {
-		t.messages(newBatch(t.cfg.Cluster, t.cfg.Self, raftfilter.Campaign(shard, t.cfg.Self)))
-	}
-}
-
 // Acknowledged returns how far a member has confirmed a shard's log while this one last led the shard.
 func (t *Transport) Acknowledged(member, shard uint64) uint64 {
 	return t.filter.Acknowledged(member, shard)

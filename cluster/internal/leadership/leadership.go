@@ -1,5 +1,5 @@
 // Package leadership places the leaders of raft groups where raft alone would be slow or uneven:
-// at the start of a single member, across a running cluster, on request, and when a member stops.
+// at a start, after a crash, across a running cluster, on request, and when a member stops.
 package leadership
 
 import (

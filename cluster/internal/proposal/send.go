@@ -129,10 +129,12 @@ func (p *Proposer[C, R]) seal(b *bundle[R]) {
 }
 
 // attempt proposes b, or takes over the attempt of the previous driver, and waits for the result.
-// It returns replica.ErrRetry when raft drops b, when another leader is known, or at the time until.
+// It returns replica.ErrRetry when raft drops b, when another leader is known, when a broken connection to the
+// leader is back, or at the time until.
 func (p *Proposer[C, R]) attempt(ctx context.Context, b *bundle[R], until time.Time) error {
 	r := p.replica
 	leader, _, changed := r.Leader()
+	_, reconnected := r.Losses()
 	if b.request == nil && !b.posted {
 		permitted, err := p.checkPermits(ctx, b)
 		if err != nil || !p.prune(b) {
@@ -174,6 +176,8 @@ func (p *Proposer[C, R]) attempt(ctx context.Context, b *bundle[R], until time.T
 			if current, _, changed = r.Leader(); current != 0 && current != leader {
 				return replica.ErrRetry
 			}
+		case <-reconnected:
+			return replica.ErrRetry
 		case <-timer.C:
 			return replica.ErrRetry
 		case <-ctx.Done():

@@ -37,8 +37,9 @@ type Config struct {
 	Stopped         <-chan struct{} // closing it fails waiting requests with ErrStopped
 	Offset          *Offset
 
-	// Post and PostBulk are those of peer.Transport.
+	// Post, PostBulk and Reconnected are those of peer.Transport.
 	Post, PostBulk func(member, shard uint64, parts ...[]byte) bool
+	Reconnected    func(member uint64) <-chan struct{}
 }
 
 // Replica is this member's replica of one raft group. It tracks the leader from New on, and
@@ -56,6 +57,7 @@ type Replica struct {
 	known   LeaderInfo    // the latest value of leader that had an ID
 	named   uint64        // the leader that raft names or that is announced; leader.ID is 0 while it is doubted
 	changed chan struct{} // closed and replaced when the leader or the term changes
+	elected chan struct{} // closed and replaced when known gets another leader or term
 
 	announced announcement // the latest
 	forgotten bool         // raft knows no leader, so named rests on announced
@@ -63,7 +65,7 @@ type Replica struct {
 
 // New returns the handle for a replica that Dragonboat has not started yet.
 func New(group groupid.Entry, cfg Config) *Replica {
-	return &Replica{Config: cfg, Entry: group, changed: make(chan struct{})}
+	return &Replica{Config: cfg, Entry: group, changed: make(chan struct{}), elected: make(chan struct{})}
 }
 
 // Attach connects the handle to the host on which the replica has been started.
