@@ -1,8 +1,11 @@
 package cluster_test
 
 import (
+	"context"
 	"fmt"
+	"net"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -13,6 +16,7 @@ import (
 	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/internal/testutil/simtest"
+	"github.com/witan-kv/witan/internal/util/ctxtime"
 )
 
 // crashStall is a tenth of the election timeout, so only a nomination can meet it. A hop takes a millisecond.
@@ -103,18 +107,41 @@ func TestCrashedLeaderIsReplacedAtOnce(t *testing.T) {
 	}
 }
 
-// The leader has no traffic that would show the end of its connections, and the groups stay together.
+// lossyHost is the network of a member, which can lose the SYN of a new connection.
+type lossyHost struct {
+	*simtest.Host
+	losesNext atomic.Bool
+}
+
+func (h *lossyHost) Dial(ctx context.Context, address string) (net.Conn, error) {
+	if h.losesNext.Swap(false) && !ctxtime.Sleep(ctx, time.Second) {
+		return nil, ctx.Err()
+	}
+	return h.Host.Dial(ctx, address)
+}
+
+// No request makes the followers dial, and the first dial of each meets the leader's listener as it closes.
 func TestIdleClusterElectsAtOnce(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
-		c := startLed(t, clustertest.Options{Members: 3})
-		time.Sleep(10 * time.Second)
-		c.Crash(0)
+		c := clustertest.Prepare(t, clustertest.Options{Members: 3})
+		var hosts []*lossyHost
+		for i := range c.Nodes {
+			hosts = append(hosts, &lossyHost{Host: c.Host(i)})
+			c.Config(i).PeerNetwork = hosts[i]
+		}
+		c.Restart(0, 1, 2)
+		leadEverything(t, c.Nodes[0])
+		time.Sleep(50 * time.Millisecond) // between two heartbeats
+		for _, follower := range hosts[1:] {
+			follower.losesNext.Store(true)
+			simtest.SetLinks([]*simtest.Host{hosts[0].Host}, []*simtest.Host{follower.Host}, rejected)
+		}
 		time.Sleep(crashStall)
-		if leaders, _ := leadersAndTerms(c.Nodes[1]); len(leaders) != 1 || !slices.Contains(running(c), c.Nodes[leaderOf(t, c)]) || leaders[0] == 0 {
+		leaders, _ := leadersAndTerms(c.Nodes[1])
+		if len(leaders) != 1 || leaders[0] == 0 || leaders[0] == c.Nodes[0].Status().ID {
 			t.Errorf("the leaders are %x", leaders)
 		}
-		expectStalls(t, crashStall, running(c), func() {})
 	})
 }
 

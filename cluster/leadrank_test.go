@@ -182,7 +182,8 @@ func TestFailingMemberGetsTheLeadBackOnce(t *testing.T) {
 	}{
 		"link":      {1, 1, flap},
 		"spreading": {3, 0, flap},
-		"crash":     {1, 1, func(c *rankedCluster) { c.cutOff(); c.Stop(0); simtest.Of(c.t).Heal(); c.Restart(0) }},
+		"power cut": {1, 1, func(c *rankedCluster) { c.cutOff(); c.Stop(0); simtest.Of(c.t).Heal(); c.Restart(0) }},
+		"crash":     {1, 1, func(c *rankedCluster) { c.Crash(0)(); c.Restart(0) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			runRanked(t, tt.groups, [3]leadrank.Priority{tt.priority}, func(t *testing.T, c *rankedCluster) {

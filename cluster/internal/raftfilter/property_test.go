@@ -30,6 +30,7 @@ func TestRulesAreSafeTogether(t *testing.T) {
 		{"Send changes", pb.Replicate}, {"Send changes", pb.Heartbeat}, {"Send changes", pb.RateLimit}, {"Send drops", pb.ReplicateResp},
 		{"Receive changes", pb.Replicate}, {"Receive changes", pb.Heartbeat}, {"Receive changes", pb.HeartbeatResp}, {"Receive drops", pb.RequestPreVoteResp},
 		{"Receive adds", pb.Replicate}, {"Receive adds", pb.HeartbeatResp}, {"Receive adds", pb.TimeoutNow}, {"Receive drops", pb.HeartbeatResp},
+		{"Send drops", pb.NoOP}, {"a nominee campaigns", pb.TimeoutNow},
 	} {
 		if !effects[e] {
 			t.Errorf("never seen: %v", e)
@@ -52,6 +53,8 @@ func (w *world) checkInput(r *model, m pb.Message) {
 	case pb.HeartbeatResp: // the leader has asked this follower about the read, and the follower has responded
 		asked := w.asked[[4]uint64{m.ShardID, m.From, m.Hint, m.HintHigh}]
 		w.require(m.Hint == 0 || said && asked, "a read is confirmed", m)
+	case pb.TimeoutNow: // raft takes the sender for the leader of a term that is new to it
+		w.require(m.Term <= r.term || w.reigns[[2]uint64{m.ShardID, m.Term}].id == m.From, "a leader is invented", m)
 	case pb.Heartbeat, pb.Replicate:
 		l := w.reigns[[2]uint64{m.ShardID, m.Term}]
 		w.require(l.id == m.From, "a leader is invented", m)
@@ -198,6 +201,8 @@ func (w *world) act() {
 		w.cutOff = r.id * w.rng.Uint64N(2)
 	case n < 15:
 		w.handle(Campaign(r.shard, r.id))
+	case n < 20: // whether or not there is a leader, and whatever the logs are
+		w.nominate(r, w.members[w.rng.IntN(len(w.members))])
 	case n < 100:
 		r.applied = r.commit
 	case n < 150: // also after its term has ended
@@ -219,6 +224,18 @@ func (w *world) act() {
 		r.propose()
 	}
 	w.flush(r)
+}
+
+// nominate makes r nominate a member, which may be its own, in the term that this member has saved.
+func (w *world) nominate(r *model, nominee *member) {
+	term := nominee.written[r.shard].Term
+	switch m := Nomination(r.shard, r.id, nominee.rafts[r.shard].id, term); {
+	case term == 0: // it has saved nothing yet
+	case m.To == m.From:
+		w.after(w.delay(), func() { w.handle(m) })
+	default:
+		w.transmit(m)
+	}
 }
 
 // settle ends the faults. No record of a filter may then keep a group from electing a leader, or a follower from catching up.
@@ -271,13 +288,21 @@ func (w *world) advance() {
 func (w *world) handle(m pb.Message) {
 	r := w.members[m.To-1].rafts[m.ShardID]
 	w.checkInput(r, m)
+	before := r.term
 	r.handle(m)
+	if nominated := m.Type == pb.TimeoutNow && m.Term != 0 && w.reigns[[2]uint64{m.ShardID, m.Term}].id != m.From; nominated && r.term > before {
+		w.require(m.Term == before, "a nomination holds beyond its term", m)
+		w.effects[effect{"a nominee campaigns", m.Type}] = true
+	}
 	w.flush(r)
 }
 
 // flush records what a raft has done, and sends its messages.
 func (w *world) flush(r *model) {
 	if r.role == leader {
+		if other := w.reigns[[2]uint64{r.shard, r.term}].id; other != 0 && other != r.id {
+			w.t.Fatalf("seed %d: members %d and %d both lead term %d", w.seed, other, r.id, r.term)
+		}
 		w.reigns[[2]uint64{r.shard, r.term}] = reign{r.id, r.commit, slices.Clone(r.log)}
 		if known := uint64(len(w.committed[r.shard])); r.commit >= known {
 			w.committed[r.shard] = append(w.committed[r.shard], r.log[known:r.commit+1]...)
@@ -315,6 +340,7 @@ func (w *world) transmit(m pb.Message) {
 	if len(sent) == 0 {
 		return
 	}
+	w.require(m.To != m.From, "a member dials itself", m)
 	if saved := from.written[m.ShardID]; m.Type == pb.Replicate {
 		w.require(sent[0].Commit <= saved.Last && (m.Term <= saved.Term || len(sent[0].Entries) == 0), "an append is ahead of its sender's disk", m)
 	}
