@@ -87,6 +87,19 @@ var faults = []fault{
 		n.stop(m)
 		return ""
 	}},
+	{name: "crash", inject: func(n *nemesis, m *seat) any { // as the others see it: its files are those of a stop
+		n.link(m, rejected, rejected)
+		n.stop(m)
+		return ""
+	}},
+	{name: "reject connections", inject: func(n *nemesis, m *seat) any { // the others take it for dead while it still serves
+		return n.link(m, rejected, rejected)
+	}},
+	{name: "reject one link", fits: hasPeers, inject: func(n *nemesis, m *seat) any {
+		other := n.after(m, 1+n.rng.IntN(len(n.seats)-1))
+		simtest.SetLinks(n.hosts(m), n.hosts(other), rejected)
+		return "to " + other.Name
+	}},
 	{name: "stop all", inject: func(n *nemesis, m *seat) any {
 		n.world.Heal() // nobody waits for a stalled disk
 		for i := range n.seats {
@@ -109,7 +122,10 @@ func dispensable(s harness.Shape, member int) bool { return !s.Votes(member) || 
 
 func faultNamed(name string) fault { return faults[deckOf(name)[0]] }
 
-var cut = simtest.Link{Cut: true}
+var (
+	cut      = simtest.Link{Cut: true}
+	rejected = simtest.Link{Firewall: simtest.Reject}
+)
 
 // nemesis injects faults. What it draws does not depend on the state of the cluster.
 type nemesis struct {

@@ -31,7 +31,7 @@ const (
 // ailments are the faults that strike one member or one link, and nothing else.
 var ailments = []string{
 	"nearly full disk", slowSnapshot, "stall disk", "freeze", "slow disk", "throttle", "delay",
-	"isolate", "cut outgoing", "cut incoming", "stop", "vanish",
+	"isolate", "cut outgoing", "cut incoming", "stop", "vanish", "crash", "reject connections",
 	"link cut", "link cut one way", "port closed", newConnections,
 }
 
