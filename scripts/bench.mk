@@ -28,6 +28,10 @@ bench-waiting: build ## count the waiting clients that fit in 256 MiB, in about 
 bench-crowds: build ## check that crowds of clients keep a member below 256 MiB, in about two minutes
 	CGO_ENABLED=0 go run -trimpath ./scripts/bench/crowdbench $(ARGS)
 
+.PHONY: bench-failover
+bench-failover: build bin/etcd-3.7 ## compare how long clients stall when a member fails with etcd 3.7, in about ten minutes
+	CGO_ENABLED=0 go run -trimpath ./scripts/bench/failoverbench $(ARGS)
+
 .PHONY: sizing
 sizing: build bin/bench ## measure stores of up to ten million keys, and clusters of up to seven members
 	bin/bench --sizing $(ARGS)

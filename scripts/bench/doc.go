@@ -19,6 +19,7 @@
 //	make bench ARGS="--typical-v2 --no-tls"     the same without TLS
 //	make bench-dns                              DNS queries, and the time until a change shows
 //	make bench-uses                             locks and queues over HTTP, beside etcd 3.7 and NATS
+//	make bench-failover                         stalls when a member fails, beside etcd 3.7 (a program of its own)
 //	make bench ARGS=--replace                   replace a member with 10 GB amid writes
 //	make bench ARGS=--archive                   what continuous backup costs, and how fast a replay is
 //	make bench ARGS=--usage                     what du, top and changes cost
