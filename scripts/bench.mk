@@ -29,7 +29,7 @@ bench-crowds: build ## check that crowds of clients keep a member below 256 MiB,
 	CGO_ENABLED=0 go run -trimpath ./scripts/bench/crowdbench $(ARGS)
 
 .PHONY: bench-failover
-bench-failover: build bin/etcd-3.7 ## compare how long clients stall when a member fails with etcd 3.7, in about ten minutes
+bench-failover: build bin/etcd-3.7 ## measure how long clients stall when a member fails, beside etcd 3.7, in about ten minutes
 	CGO_ENABLED=0 go run -trimpath ./scripts/bench/failoverbench $(ARGS)
 
 .PHONY: sizing
