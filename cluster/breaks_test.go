@@ -38,6 +38,33 @@ func TestRequestsResumeAfterAShortBreak(t *testing.T) {
 	}
 }
 
+// The removal is lost, its first copy is applied, and its second copy finds no such member.
+func TestRemovalThatIsSentThreeTimes(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := startLed(t, clustertest.Options{Members: 3})
+		member, err := c.Nodes[1].AddMember(t.Context(), []string{"http://" + simtest.Of(t).NewHost().FreeAddress()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		c.Host(1).SetLink(c.Host(0), simtest.Link{Delay: 20 * time.Millisecond})
+		removed := make(chan error, 1)
+		go func() { removed <- c.Nodes[1].RemoveMember(t.Context(), member.ID) }()
+		time.Sleep(30 * time.Millisecond) // after its ReadIndex
+		resume := c.Host(1).StallDisk()
+		for range 2 {
+			c.Host(1).SetLink(c.Host(0), rejected)
+			c.Host(1).SetLink(c.Host(0), simtest.Link{})
+			time.Sleep(150 * time.Millisecond)
+		}
+		resume()
+		if err := <-removed; err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 func TestBrokenLinkStallsNoOtherFollower(t *testing.T) {
 	simtest.Long(t)
 	t.Parallel()

@@ -17,6 +17,8 @@ import (
 	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/internal/testutil/simtest"
 	"github.com/witan-kv/witan/internal/util/ctxtime"
+	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/watch"
 )
 
 // crashStall is a tenth of the election timeout, so only a nomination can meet it. A hop takes a millisecond.
@@ -284,7 +286,41 @@ func TestCrashDuringASnapshot(t *testing.T) {
 	})
 }
 
+// The logs are equal and m2 has the higher id, but raft would not let it campaign before its store has the snapshot.
+func TestNomineeInstallsNoSnapshot(t *testing.T) {
+	simtest.Long(t)
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := startLaggard(t, 1, false)
+		if c.Nodes[2].Status().ID < c.Nodes[0].Status().ID {
+			t.Fatal("m2 would not be preferred")
+		}
+		w, _, err := c.Nodes[2].Watch(t.Context(), watch.Request{Key: store.ParseKey("/d/0")})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer w.Close()
+		stall := make(blockingWaker)
+		defer close(stall)
+		if _, err := w.Poll(stall); err != nil {
+			t.Fatal(err)
+		}
+		c.SetLinks(2, rejected)
+		time.Sleep(10 * time.Second)
+		c.fill()
+		time.Sleep(10 * time.Second)
+		c.SetLinks(2, simtest.Link{})
+		time.Sleep(5 * time.Second)
+		c.Crash(1)
+		time.Sleep(crashStall)
+		if s := c.Nodes[0].Status(); s.Leader != s.ID {
+			t.Errorf("%x sees the leader %x", s.ID, s.Leader)
+		}
+	})
+}
+
 // The leader crashes at each moment of the removal of m4 in turn, so the survivors disagree about the voters.
+// They would prefer m4 if it stayed.
 func TestCrashDuringAChangeOfMembers(t *testing.T) {
 	simtest.Long(t)
 	t.Parallel()
@@ -292,7 +328,10 @@ func TestCrashDuringAChangeOfMembers(t *testing.T) {
 		t.Run(delay.String(), func(t *testing.T) {
 			t.Parallel()
 			simtest.Run(t, func(t *testing.T) {
-				c := startLed(t, clustertest.Options{Members: 5})
+				c := clustertest.Prepare(t, clustertest.Options{Members: 5})
+				c.Config(4).LeaderPriority = 1
+				c.Restart(0, 1, 2, 3, 4)
+				leadEverything(t, c.Nodes[0])
 				removed := make(chan error, 1)
 				expectStalls(t, crashStall, c.Nodes[2:3], func() {
 					go func() { removed <- c.Nodes[1].RemoveMember(t.Context(), c.Nodes[4].Status().ID) }()
@@ -343,6 +382,18 @@ func TestLivingLeaderIsNotDeposed(t *testing.T) {
 			c.SetLinks(0, rejected)
 			c.SetLinks(1, rejected)
 		}, 0},
+		"the leader's connections are reset, and it is far away": {func(c *clustertest.Cluster) {
+			c.SetLinks(0, rejected)
+			c.SetLinks(0, simtest.Link{Delay: 60 * time.Millisecond}) // a poll of the leader takes too long to be a veto
+		}, time.Second},
+		"m1's link is rejected while the leader's proxy restarts": {func(c *clustertest.Cluster) {
+			between(c, 0, 1, rejected)
+			c.Host(2).SetLink(c.Host(0), rejected)
+		}, 500 * time.Millisecond},
+		"m2's link is rejected while the leader's proxy restarts": {func(c *clustertest.Cluster) {
+			between(c, 0, 2, rejected)
+			c.Host(1).SetLink(c.Host(0), rejected)
+		}, 500 * time.Millisecond},
 		"the leader's proxy restarts": {func(c *clustertest.Cluster) {
 			c.Host(1).SetLink(c.Host(0), rejected)
 			c.Host(2).SetLink(c.Host(0), rejected)

@@ -60,7 +60,7 @@ func (r *remote) keep(ctx context.Context) {
 		}
 		pause := pingInterval
 		if !r.reopen(ctx) {
-			pause = r.reopenPause()
+			pause = reopenInterval
 		} else if isDue(&tried, dialInterval) || failing {
 			err := r.t.Probe(ctx, r.id)
 			r.mu.Lock()
@@ -72,16 +72,6 @@ func (r *remote) keep(ctx context.Context) {
 		}
 		await(ctx, beat.Next(pause), r.news)
 	}
-}
-
-// reopenPause returns the time until the next attempt to open a lane. Most breaks are short, and requests wait for their end.
-func (r *remote) reopenPause() time.Duration {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.state.Err != nil && time.Since(r.state.Since) < reopenInterval {
-		return redialPause / 4
-	}
-	return reopenInterval
 }
 
 // isDue reports whether an interval has passed since last, to the nearest round, and then begins the next.
