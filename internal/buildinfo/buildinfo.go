@@ -7,7 +7,7 @@ import (
 )
 
 // Version is the release that this source is, or leads to. The Makefile reads it from this line.
-const Version = "0.12.0"
+const Version = "0.13.0"
 
 // NoCommit is the commit of a program that was built without git.
 const NoCommit = "unknown"

@@ -5,7 +5,7 @@
 
   <groupId>io.github.witan-kv</groupId>
   <artifactId>witan-kv</artifactId>
-  <version>0.12.0</version>
+  <version>0.13.0</version>
 
   <name>witan-kv</name>
   <description>Client for the witan key-value store: keys, settings, services, locks, queues and topics</description>

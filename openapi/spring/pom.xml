@@ -5,7 +5,7 @@
 
   <groupId>io.github.witan-kv</groupId>
   <artifactId>witan-kv-spring-boot-starter</artifactId>
-  <version>0.12.0</version>
+  <version>0.13.0</version>
 
   <name>witan-kv-spring-boot-starter</name>
   <description>Settings and service discovery for Spring Boot, from the witan key-value store</description>

@@ -40,7 +40,7 @@
     <dependency>
       <groupId>io.github.witan-kv</groupId>
       <artifactId>witan-kv-spring-boot-starter</artifactId>
-      <version>0.12.0</version>
+      <version>0.13.0</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
