@@ -12,7 +12,6 @@ import (
 	"github.com/witan-kv/witan/cluster/discovery"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
-	"github.com/witan-kv/witan/cmd/witan/internal/processors"
 	"github.com/witan-kv/witan/cmd/witan/internal/systemd"
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/httpserver"
@@ -66,9 +65,7 @@ func (s *service) serve(ctx context.Context) error {
 	m.announce()
 	// Status takes locks of raft, the stores and the watchers, so a deadlock there blocks it.
 	stopWatchdog := systemd.StartWatchdog(func() { m.node.Status() }, s.log)
-	stopAdapting := processors.Adapt()
 	err = m.wait(ctx)
-	stopAdapting()
 	stopWatchdog()
 	return errors.Join(err, m.close())
 }
