@@ -59,15 +59,20 @@ func TestForgottenValuesAndGaps(t *testing.T) {
 		must(t, m.Stop())
 
 		// Without its stores, the member must reach the same state by replaying the raft log.
-		stores, err := filepath.Glob(filepath.Join(m.DataDir, "*", "db-*"))
-		must(t, err)
-		if len(stores) == 0 {
-			t.Fatal("the sample has no store")
-		}
-		for _, dir := range stores {
-			must(t, os.RemoveAll(dir))
-		}
+		removeStores(t, m)
 		start(t, m)
 		expect(t, r.file("forget.txt"), changesAndGaps(t, m))
 	})
+}
+
+func removeStores(t *testing.T, m *procs.Member) {
+	t.Helper()
+	stores, err := filepath.Glob(filepath.Join(m.DataDir, "*", "db-*"))
+	must(t, err)
+	if len(stores) == 0 {
+		t.Fatal("the sample has no store")
+	}
+	for _, dir := range stores {
+		must(t, os.RemoveAll(dir))
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/witan-kv/witan/internal/testutil/binaries"
@@ -14,6 +15,9 @@ import (
 func recordGuarded(t *testing.T, r release, witan string) {
 	t.Helper()
 	m := newMember(t, witan, 1)
+	if slices.Compare(numbersOf(r.name), numbersOf("0.12.0")) >= 0 { // by default, its guest gets no permission
+		m.Flags = []string{"--auth-guest=all"}
+	}
 	start(t, m)
 	awaitClusterVersion(t, r, m)
 	putBoth(t, m)

@@ -2,9 +2,11 @@ package releasetest
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -59,5 +61,23 @@ func TestIntendedDirectoryIsNotMisplaced(t *testing.T) {
 		if settings, _ := run(t, "env", append(command, founder...)...); !strings.Contains(settings, dir+"/configured") {
 			t.Errorf("the settings are:\n%s", settings)
 		}
+	})
+}
+
+// etcd refuses a data directory in which it cannot write the file .touch.
+func TestEtcdStaysOut(t *testing.T) {
+	eachRelease(t, "touch", func(t *testing.T, r release) {
+		m := newMember(t, binaries.Binary(t, "witan"), clean.groups)
+		unpack(t, r.file(clean.name+".tar.zst"), m.DataDir)
+		expectGuard := func(when string) {
+			err := os.WriteFile(filepath.Join(m.DataDir, ".touch"), nil, 0o600)
+			if !errors.Is(err, syscall.EISDIR) {
+				t.Fatalf("%s, a write of .touch returns %v", when, err)
+			}
+		}
+		expectGuard("in the sample")
+		start(t, m)
+		must(t, m.Stop())
+		expectGuard("after this build has run")
 	})
 }

@@ -37,33 +37,6 @@ const withoutScripts = "^Test(Session|Smoke|E2ELoad.*|E2EDoctor.*|E2EHealth.*|Ce
 
 var failedLine = regexp.MustCompile(`FAIL: (testdata/\S+):(\d+): (.*)`)
 
-// bareInstances are the v3 instances to which a release's scripts apply the upgrade step of bareAddress. Rows of
-// differences would not do, because a script that lacks its instance waits for it in vain, line after line.
-var bareInstances = []struct{ release, file, key, address string }{
-	{"c31cfb14", "testdata/unprotected.txtar", "/services/web/anonymous", "b:2"},
-	{"c31cfb14", "testdata/unprotected.txtar", "/services/db/a", "db:1"},
-	{"c31cfb14", "testdata/unprotectedv2.txtar", "/services/web/b", "b:2"},
-	{"c31cfb14", "testdata/v3trees/services.txtar", "/services/both/a", "a:1"},
-	{"c31cfb14", "testdata/v3trees/services.txtar", "/services/three/a", "a:1"},
-}
-
-func takeUpgradeSteps(t *testing.T, r release, dir string) {
-	t.Helper()
-	for _, in := range bareInstances {
-		if in.release != r.commit {
-			continue
-		}
-		file, put := filepath.Join(dir, in.file), "put "+in.key+" "
-		script, err := os.ReadFile(file)
-		must(t, err)
-		before, after, found := strings.Cut(string(script), put+in.address+"\n")
-		if !found {
-			t.Fatalf("%s does not put %s", in.file, in.key)
-		}
-		save(t, file, fmt.Sprintf("%s%s'{\"address\":%q}'\n%s", before, put, in.address, after))
-	}
-}
-
 func TestE2EReleasedScripts(t *testing.T) {
 	t.Parallel()
 	r, source := checkOutLastRelease(t)
@@ -71,7 +44,6 @@ func TestE2EReleasedScripts(t *testing.T) {
 	alone := filepath.Join(t.TempDir(), "witanctl") // the scripts expect no witan beside it
 	run(t, "cp", binaries.Binary(t, "witanctl"), alone)
 	save(t, filepath.Join(dir, "become_test.go"), fmt.Sprintf(becomeWitanctl, alone))
-	takeUpgradeSteps(t, r, dir)
 	// A script must go on after an accepted difference.
 	harness, err := os.ReadFile(filepath.Join(dir, "script_test.go"))
 	must(t, err)
@@ -157,8 +129,7 @@ func goTest(t *testing.T, dir string, args ...string) map[string]outcome {
 	binaries.Binary(t, "witanctl") // it is built beside witan
 	cmd := exec.CommandContext(t.Context(), "go", append([]string{"test", "-json", "-tags", "e2e", "-vet=off", "-parallel", "4"}, args...)...)
 	cmd.Dir = dir
-	// The guest's permissions are the upgrade step for programs that rely on them.
-	cmd.Env = append(cmd.Environ(), "WITANTEST_BIN="+filepath.Dir(binaries.Binary(t, "witan")), "WITAN_AUTH_GUEST=all")
+	cmd.Env = append(cmd.Environ(), "WITANTEST_BIN="+filepath.Dir(binaries.Binary(t, "witan")))
 	out, err := cmd.CombinedOutput()
 	tests, failed := map[string]outcome{}, []string(nil)
 	for line := range strings.Lines(string(out)) {

@@ -88,6 +88,21 @@ func TestRecord(t *testing.T) {
 	if r.has("libraries") {
 		recordLibraryCaches(t, r, witan)
 	}
+	if r.has("version6") {
+		recordDirChecks(t, r, witan)
+	}
+	if r.has("switched") {
+		recordSwitched(t, r, bin)
+	}
+	if r.has("awaiting") {
+		recordAwaiting(t, r, witan)
+	}
+	if r.has("origin") {
+		recordGateway(t, r, witan)
+	}
+	if r.has("drains") {
+		recordDrains(t, r, witan)
+	}
 }
 
 func save(t *testing.T, file, content string) {
