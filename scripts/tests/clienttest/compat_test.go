@@ -14,10 +14,10 @@ import (
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 
-// lastRelease is the commit of 0.11.0.
-const lastRelease = "c31cfb14"
+// lastRelease is the commit of 0.12.0.
+const lastRelease = "321c98b8"
 
-// The libraries work with the members of the last release, which only count the attempt of a job that is handed back.
+// The libraries work with the members of the last release.
 func TestE2ECallsOnLastRelease(t *testing.T) {
 	t.Parallel()
 	source, err := exec.Command("../../release-source.sh", lastRelease).Output()
@@ -62,9 +62,10 @@ func TestE2EDriversOfLastRelease(t *testing.T) {
 		for _, name := range map[string][]string{
 			"node": {
 				"options", "fields", "jobs", "longTimes", "iterators", "signals", "suspension", "callbacks", "settings", "responses",
-				"withLock", "parsers", "overlappingReads", "stoppedWorker", "idleConnections", "blockedLoop",
+				"withLock", "parsers", "overlappingReads", "stoppedWorker", "idleConnections", "blockedLoop", "blockedConnection",
+				"cancelledBeforeItsSocket", "closedBeforeItsUse",
 			},
-			"java": {"keys", "feeds", "leases", "jobs", "followers", "exceptions", "parser", "builder"},
+			"java": {"keys", "feeds", "leases", "jobs", "followers", "catalog", "versions", "exceptions", "parser", "builder", "engine"},
 		}[l.Name] {
 			t.Run(name, func(t *testing.T) {
 				open(t, own.last().Client).do("check", merged(check, args{"name": name})).ok()
@@ -84,8 +85,7 @@ func treeWithOldDrivers(t *testing.T, l drivers.Language) string {
 	today, err := filepath.Abs(repository)
 	must(t, err)
 	root := t.TempDir()
-	script := `git -C "$TODAY" archive "$RELEASE" scripts/clienttest/drivers | tar -x
-		ln -s . scripts/tests # the release has no such folder
+	script := `git -C "$TODAY" archive "$RELEASE" scripts/tests/clienttest/drivers | tar -x
 		ln -s "$TODAY/openapi" openapi`
 	if l.Name == "java" {
 		// The driver must compile with today's classes. What runs is compiled with the release's, like a program whose
