@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/util/ctxtime"
+	"github.com/witan-kv/witan/internal/util/pacer"
 )
 
 // Lease is an Entry that this process renews: a client until it releases it, and a member while the
@@ -83,6 +84,7 @@ func (l *Lease) keepAlive(ttl time.Duration, renew func(context.Context) (Node, 
 	if l.inMember() && ttl >= 10*time.Second { // waiters can be thousands, and lose only their place
 		interval = ttl / 2
 	}
+	var pace pacer.Pacer
 	for {
 		ctxtime.Sleep(l.ctx, max(minBackoff, interval-l.age()))
 		if err := l.Err(); err != nil {
@@ -95,10 +97,12 @@ func (l *Lease) keepAlive(ttl time.Duration, renew func(context.Context) (Node, 
 		switch {
 		case err == nil:
 			l.renewed.Store(&sent)
+			pace.Succeeded()
 		case errors.Is(err, ErrLost):
 			return err
 		case l.cause(err).Temporary, errors.Is(err, context.DeadlineExceeded):
-			ctxtime.Sleep(l.ctx, min(attempt/8, MaxBackoff, l.remaining()))
+			// A write whose outcome is unknown has tried only one member. A second renewal does no harm.
+			ctxtime.Sleep(l.ctx, pace.Failed(l.cause(err).Unknown, min(attempt/8, MaxBackoff, l.remaining())))
 		default:
 			return fmt.Errorf("%w: %w", ErrLost, err)
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/internal/service"
+	"github.com/witan-kv/witan/internal/util/pacer"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -134,6 +135,7 @@ func (g *registration) keep(ctx context.Context, index uint64) error {
 	interval := g.ttl / 4
 	due := time.NewTimer(interval)
 	defer due.Stop()
+	var pace pacer.Pacer
 	for {
 		select {
 		case <-ctx.Done():
@@ -146,8 +148,9 @@ func (g *registration) keep(ctx context.Context, index uint64) error {
 			due.Reset(interval)
 			switch err := g.renew(ctx, interval); {
 			case err == nil:
+				pace.Succeeded()
 			case client.IsTemporary(err), errors.Is(err, context.DeadlineExceeded), errors.Is(err, client.ErrKeyExists):
-				due.Reset(min(interval/8, coord.MaxBackoff))
+				due.Reset(pace.Failed(errors.Is(err, client.ErrOutcomeUnknown), min(interval/8, coord.MaxBackoff)))
 			default:
 				return err
 			}
