@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/util/ctxtime"
+	"github.com/witan-kv/witan/internal/util/pacer"
 )
 
 // settingsWait is the length of one long poll. With Timeout, it bounds the wait for a frozen member.
@@ -44,22 +45,33 @@ func (c *Client) Settings(ctx context.Context, dir string, opts *SettingsOptions
 // FollowSettings yields the values below a directory, and again whenever they differ. Changes in quick succession
 // may come as one. Witan only.
 //
-// It yields every failure too, and tries again after a pause unless the caller leaves the loop. So a program can keep
-// its last settings through an outage or a mistake in its permissions. The sequence ends, without an error, when ctx does.
+// It yields every failure too, and tries again unless the caller leaves the loop: at once after a single broken
+// connection, and otherwise after a pause. So a program can keep its last settings through an outage or a mistake in its
+// permissions. The sequence ends, without an error, when ctx does.
 func (c *Client) FollowSettings(ctx context.Context, dir string, opts *SettingsOptions) iter.Seq2[*Settings, error] {
 	return func(yield func(*Settings, error) bool) {
+		var pace pacer.Pacer
 		for view := ""; ; {
-			switch s, err := c.settings(ctx, dir, view, orZero(opts)); {
-			case ctx.Err() != nil:
+			s, err := c.settings(ctx, dir, view, orZero(opts))
+			if ctx.Err() != nil {
 				return
-			case err != nil:
-				if !yield(nil, err) || !ctxtime.Sleep(ctx, maxBackoff/2+rand.N(maxBackoff/2)) { //nolint:gosec // jitter
+			}
+			if err != nil {
+				// Behind a load balancer, the failover of a request has no second endpoint to try.
+				broke := IsTemporary(err) && !pacer.IsRefusal(err)
+				pause := pace.Failed(broke, maxBackoff/2+rand.N(maxBackoff/2)) //nolint:gosec // jitter
+				if !yield(nil, err) || !ctxtime.Sleep(ctx, pause) {
 					return
 				}
-			case s.View != view:
-				if view = s.View; !yield(s, nil) {
-					return
-				}
+				continue
+			}
+			pace.Succeeded()
+			if s.View == view {
+				continue
+			}
+			view = s.View
+			if !yield(s, nil) {
+				return
 			}
 		}
 	}

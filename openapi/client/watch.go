@@ -199,10 +199,16 @@ func (w *watcher) receive(ctx context.Context) error {
 	w.Since = cmp.Or(w.Since, index+1)
 	w.reached = max(w.reached, index)
 	w.upgraded = conn.serverSent
+	accepted := time.Now()
 	if conn.serverSent {
 		err = w.readServerSent(conn)
 	} else {
 		err = w.readJSON(conn)
+	}
+	// A quiet watch may never advance. Its earlier failures are over if a member has kept it for a while, and has not
+	// failed a check. Otherwise, the next crash of a member would be met with the long pause of the last outage.
+	if time.Since(accepted) >= maxBackoff && request.Err() == nil {
+		w.backoff = 0
 	}
 	if cause := context.Cause(request); errors.Is(cause, ErrHistoryCleared) && errors.Is(err, errIncomplete) && w.next == nil {
 		return cause

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/util/ctxtime"
+	"github.com/witan-kv/witan/internal/util/pacer"
+	"github.com/witan-kv/witan/openapi/client"
 )
 
 const (
@@ -27,10 +29,14 @@ type follower struct {
 
 // run retries every failure, and returns when ctx ends.
 func (f *follower) run(ctx context.Context) {
+	var pace pacer.Pacer
 	for ctx.Err() == nil {
 		if err := f.round(ctx); err != nil {
 			f.report(ctx, err)
-			ctxtime.Sleep(ctx, retryInterval)
+			broke := client.IsTemporary(err) && !pacer.IsRefusal(err) // the client of v3 repeats such reads by itself
+			ctxtime.Sleep(ctx, pace.Failed(broke, retryInterval))
+		} else {
+			pace.Succeeded()
 		}
 		ctxtime.Sleep(ctx, f.delay)
 	}
