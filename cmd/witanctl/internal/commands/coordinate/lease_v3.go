@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"sync/atomic"
 	"time"
 
@@ -60,6 +61,7 @@ func (s *v3Lease) renewedAt(sent time.Time) { s.deadline.Store(new(sent.Add(s.tt
 
 func (s *v3Lease) renew() {
 	interval := s.ttl / renewalsPerTTL
+	retryInterval := interval / 10
 	for pause := interval; ctxtime.Sleep(s.ctx, min(pause, time.Until(s.Deadline()))); {
 		sent := time.Now()
 		if !sent.Before(s.Deadline()) {
@@ -67,9 +69,14 @@ func (s *v3Lease) renew() {
 			return
 		}
 		// Each attempt is short, so that the next can go to another member.
-		attempt, cancel := context.WithTimeout(s.ctx, min(interval, time.Until(s.Deadline())))
-		_, err := s.client.KeepAliveOnce(clientv3.WithRequireLeader(attempt), s.id)
-		cancel()
+		err := s.keepAlive(clientv3.WithRequireLeader(s.ctx), interval)
+		retry := time.Now().Add(retryInterval)
+		if isRejected(err) {
+			// The member may be cut off, or an election may be under way. So the pause is spent waiting at the next
+			// member, which responds as soon as there is a leader. It is twice as long, to keep the rate of requests.
+			retry = retry.Add(retryInterval)
+			err = s.keepAlive(s.ctx, time.Until(retry))
+		}
 		switch {
 		case err == nil:
 			s.renewedAt(sent)
@@ -77,9 +84,23 @@ func (s *v3Lease) renew() {
 		case errors.Is(err, rpctypes.ErrLeaseNotFound):
 			s.end(fmt.Errorf("%w: it has expired or is revoked", recipe.ErrLost))
 		default:
-			pause = interval / 10
+			pause = time.Until(retry)
 		}
 	}
+}
+
+// keepAlive makes one attempt, which ends after limit or at the deadline of the lease.
+func (s *v3Lease) keepAlive(ctx context.Context, limit time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, min(limit, time.Until(s.Deadline())))
+	defer cancel()
+	_, err := s.client.KeepAliveOnce(ctx, s.id)
+	return err
+}
+
+// isRejected reports whether a member without a leader has refused a renewal. clientv3 returns io.EOF in place of the
+// reason if the stream has ended before the request was sent.
+func isRejected(err error) bool {
+	return errors.Is(err, rpctypes.ErrNoLeader) || errors.Is(err, io.EOF)
 }
 
 // contest puts a key into a queue, waits until it is the first, and returns it and the revision then.

@@ -1,0 +1,87 @@
+package coordinate
+
+import (
+	"context"
+	"errors"
+	"io"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc/metadata"
+
+	"github.com/witan-kv/witan/internal/util/ctxtime"
+)
+
+const testTTL = time.Minute
+
+// leaderlessMembers have no leader until elected. They reject a renewal that requires one, and let others wait.
+type leaderlessMembers struct {
+	clientv3.Lease
+	elected   time.Time
+	rejection error
+	rejectAll bool // also the renewals that would wait
+
+	attempts int
+	renewed  chan time.Time
+}
+
+func (m *leaderlessMembers) KeepAliveOnce(ctx context.Context, _ clientv3.LeaseID) (*clientv3.LeaseKeepAliveResponse, error) {
+	m.attempts++
+	md, _ := metadata.FromOutgoingContext(ctx)
+	rejects := m.rejectAll || md[rpctypes.MetadataRequireLeaderKey] != nil
+	if rejects && time.Now().Before(m.elected) {
+		return nil, m.rejection
+	}
+	if !ctxtime.Sleep(ctx, time.Until(m.elected)) {
+		return nil, ctx.Err()
+	}
+	m.renewed <- time.Now()
+	return &clientv3.LeaseKeepAliveResponse{}, nil
+}
+
+// startRenewals returns a lease whose first renewal is due when an election begins.
+func startRenewals(t *testing.T, members *leaderlessMembers, election time.Duration) *v3Lease {
+	members.elected = time.Now().Add(testTTL/renewalsPerTTL + election)
+	members.renewed = make(chan time.Time, 1)
+	s := &v3Lease{client: &clientv3.Client{Lease: members}, ttl: testTTL}
+	s.ctx, s.end = context.WithCancelCause(t.Context())
+	s.renewedAt(time.Now())
+	go s.renew()
+	return s
+}
+
+func TestV3RenewalEndsWithTheElection(t *testing.T) {
+	for _, election := range []time.Duration{30 * time.Millisecond, 1700 * time.Millisecond, 10 * time.Second} {
+		for _, rejection := range []error{rpctypes.ErrNoLeader, io.EOF} {
+			synctest.Test(t, func(t *testing.T) {
+				members := &leaderlessMembers{rejection: rejection}
+				startRenewals(t, members, election)
+				if late := (<-members.renewed).Sub(members.elected); late > 0 {
+					t.Errorf("%v: the renewal has come %v after an election of %v", rejection, late, election)
+				}
+			})
+		}
+	}
+}
+
+func TestV3RenewalBacksOffWithoutAQuorum(t *testing.T) {
+	// From a quarter of the TTL to four fifths, there is one attempt in each fortieth.
+	const maxAttempts = 22
+	for _, rejectAll := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			members := &leaderlessMembers{rejection: rpctypes.ErrNoLeader, rejectAll: rejectAll}
+			s := startRenewals(t, members, time.Hour)
+			deadline := s.Deadline()
+			<-s.Context().Done()
+			if !errors.Is(s.Err(), errNotRenewed) || !time.Now().Equal(deadline) {
+				t.Errorf("the lease has ended %v after its deadline: %v", time.Since(deadline), s.Err())
+			}
+			if members.attempts > maxAttempts {
+				t.Errorf("%d attempts, want at most %d", members.attempts, maxAttempts)
+			}
+		})
+	}
+}
