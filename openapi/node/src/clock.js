@@ -87,8 +87,10 @@ export function checkDeadline(deadline, subject) {
 
 /**
  * Returns the pause before a retry. The jitter keeps many clients from returning at the same moment.
+ * A single failure may be the crash of one member, which the others get over in milliseconds, so its pause is short.
  * @param {number} failures
  */
 export function backoff(failures) {
-  return Math.min(100 * 2 ** failures, 3000) * (0.5 + Math.random() / 2);
+  const limit = failures <= 1 ? 100 : Math.min(100 * 2 ** failures, 3000);
+  return limit * (0.5 + Math.random() / 2);
 }

@@ -41,12 +41,8 @@ class Poller:
             wait = min(POLL_TIME, max(deadline - now(), 0.001))
             request = dataclasses.replace(request, query={**request.query, "timeout": duration(wait)})
             timeout = wait + POLL_GRACE
-        try:
-            response = self.session.send(request, self.scope, timeout, deadline + POLL_GRACE)
-            self._advance(response)
-        except UnavailableError:
-            self._failures += 1
-            raise
+        response = self.session.send(request, self.scope, timeout, deadline + POLL_GRACE)
+        self._advance(response)
         self._failures = 0
         return response
 

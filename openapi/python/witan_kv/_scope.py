@@ -23,8 +23,12 @@ def deadline_after(timeout: float | None) -> float:
 
 
 def backoff(failures: int) -> float:
-    """Returns the pause before a retry. The jitter keeps many clients from returning at the same moment."""
-    return min(0.1 * 2.0 ** min(failures, 10), 3.0) * random.uniform(0.5, 1)
+    """Returns the pause before a retry. The jitter keeps many clients from returning at the same moment.
+
+    A single failure may be the crash of one member, which the others get over in milliseconds, so its pause is short.
+    """
+    limit = 0.1 if failures <= 1 else min(0.1 * 2.0 ** min(failures, 10), 3.0)
+    return limit * random.uniform(0.5, 1)
 
 
 class Scope:

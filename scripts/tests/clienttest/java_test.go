@@ -23,7 +23,9 @@ func TestE2EJavaAPI(t *testing.T) {
 	java := language(t, "java")
 	s := newSite(t, procs.Config{Members: 1})
 	p := connect(t, java, s.last().Client)
-	for _, name := range []string{"keys", "feeds", "leases", "jobs", "followers", "catalog", "versions", "exceptions", "parser", "builder", "engine"} {
+	for _, name := range []string{
+		"keys", "feeds", "leases", "jobs", "followers", "catalog", "versions", "exceptions", "parser", "builder", "engine", "pauses",
+	} {
 		p.do("check", args{"name": name, "endpoint": s.last().Client}).ok()
 	}
 }

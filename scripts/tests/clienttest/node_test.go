@@ -28,7 +28,7 @@ func TestE2ENodeChecks(t *testing.T) {
 	for _, name := range []string{
 		"options", "fields", "jobs", "longTimes", "iterators", "signals", "suspension", "callbacks", "settings", "responses",
 		"withLock", "parsers", "overlappingReads", "stoppedWorker", "idleConnections", "blockedLoop", "blockedConnection",
-		"cancelledBeforeItsSocket", "closedBeforeItsUse",
+		"cancelledBeforeItsSocket", "closedBeforeItsUse", "pauses",
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := connect(t, l, s.urls()...)

@@ -52,7 +52,7 @@ func runChecks(t *testing.T, l drivers.Language, file string, classes ...string)
 
 func TestE2EPythonChecks(t *testing.T) {
 	t.Parallel()
-	runChecks(t, language(t, "python"), "python_checks.py", "Stops", "Signals", "Mistakes")
+	runChecks(t, language(t, "python"), "python_checks.py", "Stops", "Signals", "Pauses", "Mistakes")
 }
 
 // A signal handler closes the client at each line in turn that a program executes in the library.

@@ -51,6 +51,7 @@ final class ApiChecks {
             case "parser" -> parser(client);
             case "builder" -> builder(endpoint);
             case "engine" -> engine();
+            case "pauses" -> PauseChecks.run();
             default -> throw new IllegalArgumentException("unknown check " + name);
         }
     }

@@ -7,7 +7,8 @@ import fs from "node:fs";
 import os from "node:os";
 import { inspect } from "node:util";
 
-import { Client } from "../../../../openapi/node/src/index.js";
+import { Client, UnavailableError } from "../../../../openapi/node/src/index.js";
+import { Poller } from "../../../../openapi/node/src/poll.js";
 import { CONNECTION_CHECKS, withServer } from "./node_connection_checks.mjs";
 
 const DONE = { done: true, value: undefined };
@@ -238,6 +239,19 @@ export const CHECKS = {
     await queue.push("job");
     await queue.work(assert.fail, { signal: AbortSignal.abort() });
     assert.equal((await queue.claim({ timeout: 0 })).attempt, 1);
+  },
+
+  /** A poll pauses briefly for a failover, and longer for an outage. */
+  async pauses() {
+    const limits = [100, 400, 800, 1600, 3000];
+    const pauses = [];
+    const session = { send: () => Promise.reject(new UnavailableError("it is down")), report() {} };
+    const scope = { pause: (time) => pauses.push(time), check: () => assert.ok(pauses.length < limits.length, "enough") };
+    const random = Math.random;
+    Math.random = () => 1;
+    await assert.rejects(new Poller(session, "/k").poll(scope, "/v2/events", {}, Infinity), /enough/);
+    Math.random = random;
+    assert.deepEqual(pauses, limits);
   },
 
   ...CONNECTION_CHECKS,

@@ -205,6 +205,18 @@ class Signals(Check):
         self.assertEqual(list(map(type, self.reports)), [witan_kv.LeaseLostError])
 
 
+class Pauses(Check):
+    def test_a_poll_pauses_briefly_for_a_failover_and_longer_for_an_outage(self):
+        feed = self.c.watch("/" + self.name)
+        with (
+            mock.patch("witan_kv._session.Session.send", side_effect=witan_kv.UnavailableError("it is down")),
+            mock.patch("witan_kv._scope.Scope.sleep", side_effect=[None] * 4 + [InterruptedError]) as sleep,
+            mock.patch("random.uniform", return_value=1),
+        ):
+            self.assertRaises(InterruptedError, next, feed)
+        self.assertEqual([call.args[0] for call in sleep.call_args_list], [0.1, 0.4, 0.8, 1.6, 3.0])
+
+
 class Mistakes(Check):
     def test_exit_ends_work_and_returns_the_job(self):
         queue = self.c.queue(self.name)

@@ -33,15 +33,10 @@ final class Poller {
             timed = request.with("wait", true).with("timeout", Wire.duration(wait));
             limit = wait + GRACE;
         }
-        try {
-            Response response = session.send(timed, scope, limit, deadline + GRACE);
-            advance(response, deadline);
-            failures = 0;
-            return response;
-        } catch (UnavailableException e) {
-            failures++;
-            throw e;
-        }
+        Response response = session.send(timed, scope, limit, deadline + GRACE);
+        advance(response, deadline);
+        failures = 0;
+        return response;
     }
 
     /** Like read, but it reports an outage and retries until the deadline. */

@@ -37,9 +37,13 @@ final class Time {
         return nanos(deadline - now());
     }
 
-    /** Returns the pause before a retry. The jitter keeps many clients from returning at the same moment. */
+    /**
+     * Returns the pause before a retry. The jitter keeps many clients from returning at the same moment. A single
+     * failure may be the crash of one member, which the others get over in milliseconds, so its pause is short.
+     */
     static double backoff(int failures) {
-        return Math.min(0.1 * Math.pow(2, failures), 3) * ThreadLocalRandom.current().nextDouble(0.5, 1);
+        double limit = failures <= 1 ? 0.1 : Math.min(0.1 * Math.pow(2, failures), 3);
+        return limit * ThreadLocalRandom.current().nextDouble(0.5, 1);
     }
 
     static void checkDeadline(double deadline, String subject) {
