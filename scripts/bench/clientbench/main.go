@@ -31,7 +31,7 @@ var (
 	changes = flag.Int("changes", 300, "how many changes each follower receives")
 
 	measureFailover = flag.Bool("failover", false, "measure only how long each client needs after its member, the leader, is killed")
-	kills           = flag.Int("kills", 9, "how often -failover kills the leader")
+	kills           = flag.Int("kills", 9, "how often -failover kills the leader for each client")
 )
 
 func main() {

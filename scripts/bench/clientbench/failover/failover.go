@@ -16,13 +16,16 @@ import (
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 
+// subjectsPerKill is small, because clients that fail over together compete with the election for the processors.
+const subjectsPerKill = 3
+
 // Config describes a run.
 type Config struct {
 	Member   string // the binary of the members
 	Gateway  string // the binary of the gateways
 	Witanctl string
 	Dir      string // for data and logs
-	Rounds   int
+	Rounds   int    // for each client
 }
 
 // Run kills the leader of three members once per round, and writes a Markdown table to out. It fails if a client
@@ -42,12 +45,13 @@ func Run(ctx context.Context, c Config, out io.Writer) error {
 		return err
 	}
 	measured := results{delays: map[cell][]time.Duration{}}
-	for number := range c.Rounds {
-		if err := runRound(ctx, cluster, subjects, number, &measured); err != nil {
+	groups := slices.Collect(slices.Chunk(subjects, subjectsPerKill))
+	for number := range c.Rounds * len(groups) {
+		if err := runRound(ctx, cluster, groups[number%len(groups)], number, &measured); err != nil {
 			return fmt.Errorf("round %d: %w", number+1, err)
 		}
 	}
-	measured.print(out, subjects)
+	measured.print(out, subjects, c.Rounds)
 	return nil
 }
 
@@ -77,8 +81,8 @@ type results struct {
 	elections []time.Duration          // from the kill until a survivor has committed a write in both APIs
 }
 
-func (r *results) print(out io.Writer, subjects []subject) {
-	fmt.Fprintf(out, "Milliseconds beyond the survivors' recovery, as median (maximum) of %d kills. ", len(r.elections))
+func (r *results) print(out io.Writer, subjects []subject, rounds int) {
+	fmt.Fprintf(out, "Milliseconds beyond the survivors' recovery, as median (maximum) of %d kills for each client. ", rounds)
 	fmt.Fprintf(out, "The survivors needed %s.\n\n| client |", summary(r.elections))
 	for _, op := range columns {
 		fmt.Fprintf(out, " %s |", op)
