@@ -23,6 +23,7 @@ import (
 //	u  a connection that stays silent, at a member that is not healthy
 //	g  502 Bad Gateway
 //	d  503 Service Unavailable
+//	p  401 Unauthorized
 //	r  a refused connection
 type scriptedEndpoint struct {
 	script string
@@ -60,6 +61,8 @@ func (e *scriptedEndpoint) RoundTrip(r *http.Request) (*http.Response, error) {
 		return respond(http.StatusOK, e.breakAfter(r.Context(), time.Hour))
 	case 'g':
 		return respond(http.StatusBadGateway, http.NoBody)
+	case 'p':
+		return respond(http.StatusUnauthorized, http.NoBody)
 	case 'd':
 		return respond(http.StatusServiceUnavailable, http.NoBody)
 	}
@@ -112,7 +115,7 @@ func TestWatchForgetsAnEarlierOutage(t *testing.T) {
 }
 
 func TestSettingsFailOverBehindOneAddress(t *testing.T) {
-	isFailover := map[string]bool{".b": true, ".g": true, ".g.g": true, ".gg": false, ".d": false, ".r": false}
+	isFailover := map[string]bool{".b": true, ".g": true, ".g.g": true, ".gg": false, ".d": false, ".p": false, ".r": false}
 	checkLastPauses(t, isFailover, func(ctx context.Context, c *client.Client) {
 		for range c.FollowSettings(ctx, "/app", nil) {
 			continue

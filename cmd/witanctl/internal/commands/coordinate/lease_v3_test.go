@@ -48,7 +48,7 @@ func startRenewals(t *testing.T, members *leaderlessMembers, election time.Durat
 	members.renewed = make(chan time.Time, 1)
 	s := &v3Lease{client: &clientv3.Client{Lease: members}, ttl: testTTL}
 	s.ctx, s.end = context.WithCancelCause(t.Context())
-	s.renewedAt(time.Now())
+	s.renewedAt(time.Now().Add(-time.Second)) // so that the deadline falls within an attempt
 	go s.renew()
 	return s
 }
