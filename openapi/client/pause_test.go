@@ -108,8 +108,8 @@ func TestWatchForgetsAnEarlierOutage(t *testing.T) {
 	const outage = "rrrrrrr"
 	isFailover := map[string]bool{"l": true, outage + "l": true, outage: false, outage + "b": false, outage + "u": false}
 	checkLastPauses(t, isFailover, func(ctx context.Context, c *client.Client) {
-		for range c.Watch(ctx, "/k", nil) {
-			continue
+		for _, err := range c.Watch(ctx, "/k", nil) {
+			wantError(t, err, context.Canceled)
 		}
 	})
 }
@@ -117,7 +117,7 @@ func TestWatchForgetsAnEarlierOutage(t *testing.T) {
 func TestSettingsFailOverBehindOneAddress(t *testing.T) {
 	isFailover := map[string]bool{".b": true, ".g": true, ".g.g": true, ".gg": false, ".d": false, ".p": false, ".r": false}
 	checkLastPauses(t, isFailover, func(ctx context.Context, c *client.Client) {
-		for range c.FollowSettings(ctx, "/app", nil) {
+		for range c.FollowSettings(ctx, "/app", nil) { //nolint:errcheck // the script causes the failures
 			continue
 		}
 	})
