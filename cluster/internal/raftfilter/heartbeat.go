@@ -43,6 +43,25 @@ func (f *Filter) splitHeartbeat(m *pb.Message, p Position, invented []pb.Message
 	return invented
 }
 
+// isSuperseded reports whether a later response to a heartbeat says all that m says. m must have no stamp.
+//
+// When a broken link returns, a follower responds at once to the heartbeats of all reads since the break. For each
+// response, the leader would read that follower's missing entries from its disk again, and serve nobody meanwhile.
+// One response is enough, because raft confirms the earlier reads together with a later one.
+func isSuperseded(m *pb.Message, later []pb.Message) bool {
+	for i := range later {
+		next := &later[i]
+		if next.Type != pb.HeartbeatResp || next.ShardID != m.ShardID || next.Term != m.Term {
+			continue
+		}
+		confirmsRead := next.Hint != 0 && next.HintHigh&stampBit == 0
+		if confirmsRead || m.Hint == 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // A stamp has the time in Hint, and stampBit with the boot count in HintHigh. A read has a tick count
 // in HintHigh, which never reaches stampBit.
 const (

@@ -27,3 +27,28 @@ func TestRoundTripsAreTimedUnseenByRaft(t *testing.T) {
 		t.Errorf("raft gets %+v", responses)
 	}
 }
+
+func TestBurstOfHeartbeatResponses(t *testing.T) {
+	plain := pb.Message{Type: pb.HeartbeatResp, ShardID: 1, Term: 4}
+	read := func(id uint64) pb.Message {
+		m := plain
+		m.Hint, m.HintHigh = id, 30
+		return m
+	}
+	stamped, otherShard, laterTerm := plain, read(2), read(2)
+	stamped.Hint, stamped.HintHigh = 1, stampBit
+	otherShard.ShardID++
+	laterTerm.Term++
+	for name, tt := range map[string]struct{ arrive, want []pb.Message }{
+		"reads":                   {[]pb.Message{read(1), plain, read(2), read(3)}, []pb.Message{read(3)}},
+		"no read":                 {[]pb.Message{plain, stamped, plain}, []pb.Message{plain}},
+		"the last read is kept":   {[]pb.Message{read(1), read(2), plain, stamped}, []pb.Message{read(2), plain}},
+		"another group is no use": {[]pb.Message{read(1), otherShard}, []pb.Message{read(1)}}, // that group does not run here
+		"nor is another term":     {[]pb.Message{read(1), laterTerm}, []pb.Message{read(1), laterTerm}},
+	} {
+		kept, _ := New(Config{Replicas: &replica{}}).Receive(tt.arrive, anyProposal, time.Second)
+		if !slices.EqualFunc(kept, tt.want, func(a, b pb.Message) bool { return gistOf(a) == gistOf(b) }) {
+			t.Errorf("%s: raft gets %+v", name, kept)
+		}
+	}
+}

@@ -111,8 +111,9 @@ type world struct {
 	cutOff  uint64                     // a member that no message reaches or leaves
 
 	said      map[gist]bool
-	asked     map[[4]uint64]bool  // shard, follower and hints of the leaders' heartbeats
-	reigns    map[[2]uint64]reign // by shard and term
+	asked     map[[4]uint64]bool       // shard, follower and hints of the leaders' heartbeats
+	reigns    map[[2]uint64]reign      // by shard and term
+	responses map[[2]uint64]pb.Message // the latest to a heartbeat, by sender and receiver
 	committed [shards][]uint64
 	effects   map[effect]bool
 }
@@ -169,6 +170,7 @@ func newWorld(t *testing.T, seed uint64, effects map[effect]bool) *world {
 	w := &world{
 		t: t, seed: seed, rng: rand.New(rand.NewPCG(seed, 0)), effects: effects, faults: []float64{0.01, 0.05, 0.2}[seed%3],
 		due: map[time.Duration][]func(){}, said: map[gist]bool{}, asked: map[[4]uint64]bool{}, reigns: map[[2]uint64]reign{},
+		responses: map[[2]uint64]pb.Message{},
 	}
 	ids := []uint64{1, 2, 3, 4, 5}[:3+seed%2*2]
 	for i, id := range ids {
@@ -353,7 +355,15 @@ func (w *world) transmit(m pb.Message) {
 // change between the filter and raft.
 func (w *world) receive(m pb.Message) {
 	to := w.members[m.To-1]
-	kept, later := to.Receive([]pb.Message{m}, anyProposal, w.now-to.started)
+	batch := []pb.Message{m}
+	if m.Type == pb.HeartbeatResp { // it may share a batch with a copy of the one before
+		way := [2]uint64{m.From, m.To}
+		if previous, ok := w.responses[way]; ok && w.fails() {
+			batch = []pb.Message{previous, m}
+		}
+		w.responses[way] = m
+	}
+	kept, later := to.Receive(batch, anyProposal, w.now-to.started)
 	for _, m := range kept {
 		w.after(w.delay(), func() { w.handle(m) })
 	}
