@@ -43,11 +43,24 @@ func (f *Filter) splitHeartbeat(m *pb.Message, p Position, invented []pb.Message
 	return invented
 }
 
-// isSuperseded reports whether a later response to a heartbeat says all that m says. m must have no stamp.
+// thinBurst reports whether m, a response to a heartbeat without a stamp, can be dropped in favour of a later one.
 //
-// When a broken link returns, a follower responds at once to the heartbeats of all reads since the break. For each
-// response, the leader would read that follower's missing entries from its disk again, and serve nobody meanwhile.
-// One response is enough, because raft confirms the earlier reads together with a later one.
+// When a broken link returns, a follower responds at once to the heartbeats of all reads since the break. While raft
+// probes that follower, it reads the missing entries from its disk again for each response, and serves nobody meanwhile.
+//
+// The responses of other followers must all pass. Raft confirms earlier reads together with a later one, but its
+// replies to the members that have forwarded them name only that later read, so they would have to be repeated.
+func (f *Filter) thinBurst(m *pb.Message, later []pb.Message) bool {
+	if !isSuperseded(m, later) {
+		return false
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	p := &record(f.remotes, replicaID{m.From, m.ShardID}).progress
+	return p.probed && p.term == m.Term
+}
+
+// isSuperseded reports whether a later response in the same group and term confirms at least as much as m.
 func isSuperseded(m *pb.Message, later []pb.Message) bool {
 	for i := range later {
 		next := &later[i]

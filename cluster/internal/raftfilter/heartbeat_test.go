@@ -46,9 +46,36 @@ func TestBurstOfHeartbeatResponses(t *testing.T) {
 		"another group is no use": {[]pb.Message{read(1), otherShard}, []pb.Message{read(1)}}, // that group does not run here
 		"nor is another term":     {[]pb.Message{read(1), laterTerm}, []pb.Message{read(1), laterTerm}},
 	} {
-		kept, _ := New(Config{Replicas: &replica{}}).Receive(tt.arrive, anyProposal, time.Second)
+		kept, _ := afterResponses(rejection).Receive(tt.arrive, anyProposal, time.Second)
 		if !slices.EqualFunc(kept, tt.want, func(a, b pb.Message) bool { return gistOf(a) == gistOf(b) }) {
 			t.Errorf("%s: raft gets %+v", name, kept)
 		}
 	}
+	for name, tt := range map[string]struct {
+		before []pb.Message
+		want   int
+	}{
+		"a follower in step":     {[]pb.Message{acknowledging(20)}, 2},
+		"it has caught up":       {[]pb.Message{rejection, acknowledging(21)}, 2},
+		"a late rejection":       {[]pb.Message{acknowledging(21), rejection}, 2},
+		"an old acknowledgement": {[]pb.Message{acknowledging(10), rejection, acknowledging(10)}, 1},
+	} {
+		if kept, _ := afterResponses(tt.before...).Receive([]pb.Message{read(1), read(2)}, anyProposal, time.Second); len(kept) != tt.want {
+			t.Errorf("%s: raft gets %d responses, want %d", name, len(kept), tt.want)
+		}
+	}
+}
+
+var rejection = pb.Message{Type: pb.ReplicateResp, ShardID: 1, Term: 4, LogIndex: 20, Reject: true, Hint: 10}
+
+func acknowledging(index uint64) pb.Message {
+	return pb.Message{Type: pb.ReplicateResp, ShardID: 1, Term: 4, LogIndex: index}
+}
+
+// afterResponses returns the filter of a leader that has sent entry 21, and has got the given responses.
+func afterResponses(responses ...pb.Message) *Filter {
+	f := New(Config{Replicas: &replica{}})
+	f.Send([]pb.Message{{Type: pb.Replicate, ShardID: 1, Term: 4, LogIndex: 20, LogTerm: 4, Entries: []pb.Entry{entry(21, 4)}}}, true, 0)
+	f.Receive(responses, anyProposal, 0)
+	return f
 }

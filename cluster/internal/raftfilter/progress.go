@@ -8,6 +8,7 @@ type progress struct {
 	acknowledged uint64
 	expected     uint64 // the last index, once all that was sent has arrived
 	lags         bool   // committed entries follow the latest append
+	probed       bool   // it has rejected an append, and has acknowledged nothing new since
 }
 
 // trimAppend removes the entries from an append if the follower would reject them, or was sent them already.
@@ -42,8 +43,10 @@ func (f *Filter) promptAppend(m *pb.Message, invented []pb.Message) []pb.Message
 		if m.LogIndex <= p.expected { // Hint is the follower's last index
 			p.expected = min(m.LogIndex-1, m.Hint)
 		}
+		p.probed = p.probed || m.LogIndex > p.acknowledged
 		return invented
 	}
+	p.probed = p.probed && m.LogIndex <= p.acknowledged
 	p.acknowledged, p.expected = max(p.acknowledged, m.LogIndex), max(p.expected, m.LogIndex)
 	if !p.lags || m.LogIndex != p.expected {
 		return invented
