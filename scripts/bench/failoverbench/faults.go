@@ -47,19 +47,24 @@ func restartAll(ctx context.Context, c *cluster, _ roles) (time.Time, error) {
 }
 
 func breakFollower(ctx context.Context, c *cluster, r roles) (time.Time, error) {
-	return c.reject(ctx, 300*time.Millisecond, r.served, r.leader, r.other)
+	return c.breakLinks(ctx, links.Rule{Reset: true}, 300*time.Millisecond, r.served, r.leader, r.other)
 }
 
 func breakOther(ctx context.Context, c *cluster, r roles) (time.Time, error) {
-	return c.reject(ctx, 3*time.Second, r.other, r.leader)
+	return c.breakLinks(ctx, links.Rule{Reset: true}, 3*time.Second, r.other, r.leader)
 }
 
-// reject resets the connections between m and its peers, and rejects new ones for the duration d.
-func (c *cluster) reject(ctx context.Context, d time.Duration, m *procs.Member, peers ...*procs.Member) (time.Time, error) {
+// silenceOther is breakOther behind a firewall that lets no reset through. What was sent meanwhile arrives in a burst.
+func silenceOther(ctx context.Context, c *cluster, r roles) (time.Time, error) {
+	return c.breakLinks(ctx, links.Rule{Hold: true}, 3*time.Second, r.other, r.leader)
+}
+
+// breakLinks applies a rule to the links between m and its peers for the duration d.
+func (c *cluster) breakLinks(ctx context.Context, rule links.Rule, d time.Duration, m *procs.Member, peers ...*procs.Member) (time.Time, error) {
 	layer := links.Layer{}
 	for _, peer := range peers {
-		layer[links.Pair{From: m.Name, To: peer.Name}] = links.Rule{Reset: true}
-		layer[links.Pair{From: peer.Name, To: m.Name}] = links.Rule{Reset: true}
+		layer[links.Pair{From: m.Name, To: peer.Name}] = rule
+		layer[links.Pair{From: peer.Name, To: m.Name}] = rule
 	}
 	began := time.Now()
 	heal := c.links.AddLayer(layer)
@@ -69,9 +74,9 @@ func (c *cluster) reject(ctx context.Context, d time.Duration, m *procs.Member, 
 	}
 	// If the proxies failed to recognise a member, the row would show a cluster without a fault.
 	for pair := range layer {
-		if c.links.Counts(pair).Reset > 0 {
+		if c.links.Counts(pair).Affected() > 0 {
 			return began, nil
 		}
 	}
-	return began, fmt.Errorf("the proxies have reset no connection of %s", m.Name)
+	return began, fmt.Errorf("the proxies have affected no connection of %s", m.Name)
 }

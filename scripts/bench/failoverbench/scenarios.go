@@ -74,6 +74,11 @@ var scenarios = []*scenario{
 		setup: setup{proxied: true},
 		rows:  []row{{v3Write, 0}, {linearizableRead, 0}, {waitingWrite, 0}},
 	},
+	{
+		name: "silence-other", label: "That link is silent for 3 s", fault: silenceOther, aftermath: 3 * time.Second,
+		setup: setup{proxied: true},
+		rows:  []row{{v3Write, 0}, {linearizableRead, 0}},
+	},
 }
 
 func scenarioNames() string {
