@@ -29,7 +29,7 @@ bench-crowds: build ## check that crowds of clients keep a member below 256 MiB,
 	CGO_ENABLED=0 go run -trimpath ./scripts/bench/crowdbench $(ARGS)
 
 .PHONY: bench-failover
-bench-failover: build bin/etcd-3.7 bin/java ## measure how long clients stall when a member fails, beside etcd 3.7, in about 15 minutes (ARGS="-rows kill" for some rows of the members)
+bench-failover: build bin/etcd-3.7 bin/java ## measure how long clients stall when a member fails, beside etcd 3.7, in about 25 minutes (ARGS="-rows kill" for some rows of the members)
 	CGO_ENABLED=0 go run -trimpath ./scripts/bench/failoverbench $(ARGS)
 	$(if $(ARGS),,CGO_ENABLED=0 go run -trimpath ./scripts/bench/clientbench -failover)
 
