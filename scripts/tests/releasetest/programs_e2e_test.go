@@ -52,6 +52,7 @@ func TestE2EReleasedScripts(t *testing.T) {
 		t.Fatal("script_test.go makes no testscript.Params")
 	}
 	save(t, filepath.Join(dir, "script_test.go"), before+"testscript.Params{ContinueOnError: true,"+after)
+	allowSlowMachine(t, dir)
 
 	unseen := slices.DeleteFunc(slices.Clone(differences), func(d difference) bool {
 		return d.release != r.commit || filepath.Ext(d.file) != ".txtar"
@@ -86,6 +87,20 @@ func TestE2EReleasedScripts(t *testing.T) {
 		}
 		return err
 	}))
+}
+
+// allowSlowMachine edits a read of 0.12.0's that follows the loss of a quorum. On a slow machine it comes more than
+// 15 s later, and is rightly refused. Today's copy of the script has the same edit.
+func allowSlowMachine(t *testing.T, dir string) {
+	t.Helper()
+	file := filepath.Join(dir, "testdata", "cluster", "failure.txtar")
+	script, err := os.ReadFile(file)
+	must(t, err)
+	before, after, found := strings.Cut(string(script), "exits 4 witanctl get /missing\n")
+	if !found {
+		t.Fatal("failure.txtar no longer needs this edit; delete allowSlowMachine")
+	}
+	save(t, file, before+"exits 4 witanctl get --stale /missing\n"+after)
 }
 
 func TestE2EReleasedExamples(t *testing.T) {
