@@ -123,6 +123,9 @@ func (p *page) shareDirectory(name string) {
 	p.submitDialog("Add user")
 	p.shot("users-init-" + name)
 
+	// The page of users may still be reloading its list, which v3 refuses with 400 once the credentials are gone.
+	p.open("#/keys?api=v2&key=" + key)
+	panel.see(key, "blue")
 	p.click("Sign out")
 	p.signInAs(name, aliceSecret)
 	p.open("#/keys?api=v2&key=" + key)
