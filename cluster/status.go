@@ -128,6 +128,12 @@ func (n *Node) Healthy(ctx context.Context) error {
 	return replica.ReadIndexAll(ctx, n.groups.Replicas())
 }
 
+// CatchUp returns nil once this member has applied all that was committed before the call. It waits for at least
+// patience, even if a client's request would have timed out by then.
+func (n *Node) CatchUp(ctx context.Context, patience time.Duration) error {
+	return replica.ReadIndexAllWithin(ctx, n.groups.Replicas(), patience)
+}
+
 // Leaving reports whether the removal of this member has begun. It takes no writes from then on.
 func (n *Node) Leaving() bool { return n.members.CheckStaying() != nil }
 

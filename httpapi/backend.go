@@ -30,6 +30,8 @@ type Backend interface {
 	// Watch registers a watcher; the Answer has no Event, only positions. The
 	// caller closes the watcher.
 	Watch(ctx context.Context, req watch.Request) (*watch.Watcher, cluster.Answer, error)
+	// CatchUp returns nil once this member has all that was committed before the call, and waits for at least patience.
+	CatchUp(ctx context.Context, patience time.Duration) error
 
 	// The other methods are declared by the packages that call them.
 	access.Quorum

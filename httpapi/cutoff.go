@@ -33,7 +33,7 @@ func (s *Server) Opened(n *cluster.Node) {
 	clusterID := []string{strconv.FormatUint(n.ClusterID(), 16)}
 	failures, passwords := reply.NewReporter(s.log, classify), password.NewChecker(s.config.BcryptCost)
 	guard := s.newGuard(n, clusterID, failures, passwords)
-	calls, handlers := s.newV3(n, guard, failures, passwords)
+	calls, _, handlers := s.newV3(n, guard, failures, passwords)
 	handlers[admin.BackupPath] = admin.Backups(n, admin.Config{Logger: s.log, Failures: failures, ClusterID: clusterID, Backups: s.backups})
 	s.early.Store(&earlyBackups{guard: guard, calls: calls, router: newRouter(handlers, func(rt *route.Route, method string, h http.HandlerFunc) http.Handler {
 		if h == nil || !isForBackup(rt) {

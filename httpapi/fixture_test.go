@@ -276,6 +276,8 @@ func (m *member) OpenBackup(context.Context) (*store.Backup, error) {
 
 func (m *member) Healthy(context.Context) error { return m.failing() }
 
+func (m *member) CatchUp(context.Context, time.Duration) error { return m.failing() }
+
 func (m *member) ReadOnly() bool { return errors.Is(m.failing(), cluster.ErrReadOnly) }
 
 func (m *member) CaughtUp() bool { return m.failing() == nil }

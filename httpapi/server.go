@@ -121,6 +121,10 @@ type Config struct {
 	// 0 means 1 s.
 	ElectionTimeout time.Duration
 
+	// MaxStale is how long after a quorum last confirmed this member's keys it still serves reads and watches that have
+	// no maxStale. 0 means for ever.
+	MaxStale time.Duration
+
 	// WatchProgressInterval is how often an idle v3 watch that asks for it is told the revision. 0 means
 	// ten minutes, and less than 100 ms counts as that.
 	WatchProgressInterval time.Duration
@@ -252,7 +256,7 @@ func (s *Server) Start(b Backend) {
 		Logger: s.log, Failures: failures, ClusterID: clusterID, Guard: guard,
 		Tracer: c.Observer.Tracer(), LongPolls: s.longPolls, Memory: s.memory, Groups: len(b.Status().Groups),
 		MaxValueBytes: c.MaxValueBytes, MaxBatchBytes: c.MaxBatchBytes, MaxKeyBytes: c.MaxKeyBytes, MaxKeyDepth: c.MaxKeyDepth,
-		WriteTimeout: c.Limits.WriteTimeout, Now: c.Now, Closing: s.closing,
+		WriteTimeout: c.Limits.WriteTimeout, Stale: s.stalePolicy(b), Now: c.Now, Closing: s.closing,
 	})
 	s.services = services.NewPolicy(b, guard)
 	s.serving.Go(func() { s.services.Run(s.closing, s.log) })
@@ -261,10 +265,10 @@ func (s *Server) Start(b Backend) {
 		Keys: keys.Backend(), DoFor: keys.DoFor, Member: b, MaxValueBytes: c.MaxValueBytes, Now: c.Now,
 	})
 	s.serving.Go(func() { registry.Run(s.closing) })
-	s.serving.Go(func() { rest.KeepFresh(s.closing, b.Healthy, keys.Freshness(), registry.Freshness()) })
 	s.uses = coordapi.New(keys.Backend(), coordapi.Config{
 		Unchecked: b, Failures: failures, ClusterID: clusterID, Memory: s.memory, MaxValueBytes: c.MaxValueBytes,
 		Guard: guard, MaxBatchBytes: c.MaxBatchBytes, WriteTimeout: c.Limits.WriteTimeout, Now: c.Now, Closing: s.closing,
+		StaleLimit: keys.StaleLimit(),
 	})
 	administration := admin.New(b, admin.Config{
 		Logger: s.log, Failures: failures, ClusterID: clusterID, Guard: guard,
@@ -274,10 +278,20 @@ func (s *Server) Start(b Backend) {
 	})
 	reports := clusterreport.New(b, clusterreport.Config{ClusterID: clusterID, Guard: guard, Services: s.services, Local: s.local(guard)})
 	usage := usageapi.New(b, usageapi.Config{Guard: guard, Failures: failures, Monitor: &s.meter.Monitor, Closing: s.closing})
+	v3Keys, v3Handlers := s.startV3(b, guard, failures, passwords)
+	s.serving.Go(func() {
+		rest.KeepFresh(s.closing, b.CatchUp, keys.Freshness(), registry.Freshness(), v3Keys.Freshness())
+	})
+	s.serving.Go(func() { keys.StaleLimit().Enforce(s.closing, s.longPolls.EndWatches) })
+	s.serving.Go(func() { v3Keys.StaleLimit().Enforce(s.closing) })
 	s.router.Store(s.startedRouter(guard, usage.Handlers(), reports.Handlers(), keys.Handlers(), registry.Handlers(), s.uses.Handlers(),
-		administration.Handlers(), s.startV3(b, guard, failures, passwords)))
+		administration.Handlers(), v3Handlers))
 	reports.ServePeers()
 	close(s.started)
+}
+
+func (s *Server) stalePolicy(b Backend) rest.StalePolicy {
+	return rest.StalePolicy{Limit: s.config.MaxStale, Alone: func() bool { return len(b.Members()) == 1 }}
 }
 
 func (s *Server) newGuard(b Backend, clusterID []string, failures *reply.Reporter, passwords *password.Checker) *access.Guard {

@@ -23,18 +23,20 @@ import (
 
 // This file connects etcd's v3 API to the client port.
 
-// startV3 begins to serve gRPC, and returns the handlers of the v3 API over HTTP/1.
-func (s *Server) startV3(b Backend, guard *access.Guard, failures *reply.Reporter, passwords *password.Checker) route.Handlers {
-	serve, handlers := s.newV3(b, guard, failures, passwords)
+// startV3 begins to serve gRPC, and returns the server of /v3/keys and all handlers of the v3 API over HTTP/1.
+func (s *Server) startV3(
+	b Backend, guard *access.Guard, failures *reply.Reporter, passwords *password.Checker,
+) (*v3rest.Server, route.Handlers) {
+	serve, keys, handlers := s.newV3(b, guard, failures, passwords)
 	s.calls.Store(&serve)
 	s.grpc.Ready()
-	return handlers
+	return keys, handlers
 }
 
-// newV3 returns the handlers of the v3 API, for gRPC and for HTTP/1.
+// newV3 returns the handlers of the v3 API, for gRPC and for HTTP/1, and between them the server of /v3/keys.
 func (s *Server) newV3(
 	b Backend, guard *access.Guard, failures *reply.Reporter, passwords *password.Checker,
-) (grpcserver.Handler, route.Handlers) {
+) (grpcserver.Handler, *v3rest.Server, route.Handlers) {
 	c := &s.config
 	services := v3api.New(b, v3api.Config{
 		Logger: s.log, Memory: s.memory, Closing: s.closing,
@@ -50,13 +52,14 @@ func (s *Server) newV3(
 	if c.Audit != nil {
 		serve = audited(guard, serve)
 	}
-	handlers := v3rest.New(services, v3rest.Config{Memory: s.memory, CORS: c.CORS, Closing: s.closing}).Handlers()
+	keys := v3rest.New(services, v3rest.Config{Memory: s.memory, CORS: c.CORS, Stale: s.stalePolicy(b), Closing: s.closing})
+	handlers := keys.Handlers()
 	if !c.NoJSONAPI {
 		maps.Copy(handlers, v3json.New(services, v3json.Config{
 			Memory: s.memory, CORS: c.CORS, Closing: s.closing, MaxMessageBytes: c.Limits.MaxRequestBytes + grpcserver.RequestSlack,
 		}).Handlers())
 	}
-	return serve, handlers
+	return serve, keys, handlers
 }
 
 // divertGRPC gives a new connection to the gRPC server if it speaks HTTP/2. See longpoll.Config.Divert.

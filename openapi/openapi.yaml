@@ -199,7 +199,8 @@ paths:
           in: query
           description: >-
             The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the
-            request fails with 503 Service Unavailable, or the stream ends. Not in etcd.
+            request fails with 503 Service Unavailable, or the stream ends. 0 accepts data of any age. Without this parameter, the member's
+            `--max-stale` of 15 s applies: a read then needs a quorum, and a watch ends. Not in etcd.
           schema: { type: string }
         - $ref: '#/components/parameters/knownETags'
         - $ref: '#/components/parameters/lastEventID'
@@ -407,7 +408,8 @@ paths:
           in: query
           description: >-
             The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the
-            request fails with 503 Service Unavailable, or the stream ends. Not in etcd.
+            request fails with 503 Service Unavailable, or the stream ends. 0 accepts data of any age. Without this parameter, the member's
+            `--max-stale` of 15 s applies: a read then needs a quorum, and a watch ends. Not in etcd.
           schema: { type: string }
         - name: waitIndex
           in: query
@@ -632,7 +634,7 @@ paths:
         - $ref: '#/components/parameters/quorum'
         - name: maxStale
           in: query
-          description: Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `15s`.
+          description: Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `15s`. 0 accepts data of any age. Without this parameter, a read needs a quorum once the data is older than the member's `--max-stale` of 15 s.
           schema: { type: string }
         - $ref: '#/components/parameters/atIndex'
         - $ref: '#/components/parameters/atTime'
@@ -1905,7 +1907,7 @@ paths:
         - $ref: '#/components/parameters/quorum'
         - name: maxStale
           in: query
-          description: Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `15s`.
+          description: Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `15s`. 0 accepts data of any age. Without this parameter, a read needs a quorum once the data is older than the member's `--max-stale` of 15 s.
           schema: { type: string }
         - $ref: '#/components/parameters/minIndex'
         - $ref: '#/components/parameters/timeout'
@@ -3226,7 +3228,8 @@ paths:
           in: query
           description: >-
             The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the
-            request fails with 503 Service Unavailable, or the stream ends. Use it with `wait`.
+            request fails with 503 Service Unavailable, or the stream ends. Use it with `wait`. The default is the member's
+            `--max-stale` of 15 s, and 0 accepts data of any age.
           schema: { type: string }
         - name: Last-Event-ID
           in: header

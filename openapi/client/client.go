@@ -56,6 +56,9 @@ type Config struct {
 	// By default, it rejects Get, listings, Search and History after 15 s. The read then goes
 	// to the next endpoint, and fails with a [*StaleError] if none is left.
 	AllowStale bool
+	// ServerMaxStale leaves that limit to each member's --max-stale, as etcd's clients do.
+	// AllowStale overrides it.
+	ServerMaxStale bool
 	// OnFailure, if set, hears of each request that the fail-over could not save,
 	// also of those that watches and recipes repeat, and of a watch whose member
 	// is unhealthy. Calls may be concurrent.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"iter"
-	"net/url"
 	"strconv"
 	"time"
 
@@ -17,7 +16,8 @@ type EventsOptions struct {
 	Wait   time.Duration // how long to wait if there is no event yet
 	Hidden bool          // also report keys that begin with "_"
 
-	// MaxStale leaves a member that has had no quorum for so long. Without it, such a member reports no changes.
+	// MaxStale leaves a member that has had no quorum for so long. Without it, the member's --max-stale applies,
+	// unless Config.AllowStale is set.
 	MaxStale time.Duration
 }
 
@@ -42,8 +42,8 @@ func (c *Client) Events(ctx context.Context, prefix string, since uint64, opts *
 		Encoding: new(api.GetEventsParamsEncodingBase64),
 	}
 	req, err := api.NewGetEventsRequest(anyEndpoint, p)
-	if err == nil && o.MaxStale > 0 {
-		req.URL.RawQuery += "&maxStale=" + url.QueryEscape(o.MaxStale.String())
+	if err == nil && (o.MaxStale > 0 || c.config.AllowStale) {
+		addMaxStale(req, o.MaxStale)
 	}
 	var run Events
 	if _, err := c.call(ctx, generated(req, err), &run); err != nil {

@@ -3,11 +3,13 @@ package client
 import (
 	"context"
 	"net/http"
+	"net/url"
 	"strings"
+	"time"
 )
 
 // readMaxStale is how long a member may be cut off from its quorum and still serve a read. It outlasts an election.
-const readMaxStale = "15s"
+const readMaxStale = 15 * time.Second
 
 // StaleError says that a read has failed because a member has been cut off from its quorum, and no other endpoint has
 // served it. See [Config.AllowStale].
@@ -22,14 +24,27 @@ func (e *StaleError) Unwrap() error { return e.Err }
 
 // read is call for a request that a member serves from its own copy.
 func (c *Client) read(ctx context.Context, req request, out any) (http.Header, error) {
-	if req.err == nil && !c.config.AllowStale && mayBeStale(req.Request) {
-		req.URL.RawQuery = strings.TrimPrefix(req.URL.RawQuery+"&maxStale="+readMaxStale, "&")
+	switch {
+	case req.err != nil || !mayBeStale(req.Request):
+	case c.config.AllowStale:
+		addMaxStale(req.Request, 0)
+	case !c.config.ServerMaxStale:
+		addMaxStale(req.Request, readMaxStale)
 	}
 	h, err := c.call(ctx, req, out)
 	if isStale(err) {
 		err = &StaleError{err}
 	}
 	return h, err
+}
+
+// addMaxStale limits the age of the member's copy for req. 0 accepts any age.
+func addMaxStale(req *http.Request, age time.Duration) {
+	value := "0"
+	if age > 0 {
+		value = url.QueryEscape(age.String())
+	}
+	req.URL.RawQuery = strings.TrimPrefix(req.URL.RawQuery+"&maxStale="+value, "&")
 }
 
 // mayBeStale is false for a quorum read, and for one at an index, whose result is the same on every member that has it.

@@ -33,3 +33,34 @@ func TestReadLeavesCutOffMember(t *testing.T) {
 	defer lenient.Close()
 	wantEqual(t, must(lenient.Get(ctx, "/k", nil)).Node.Value, "old")
 }
+
+func TestMaxStaleOfEachConfig(t *testing.T) {
+	t.Parallel()
+	sent := make(chan string, 1)
+	member := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		sent <- r.URL.Query().Get("maxStale")
+		_, _ = io.WriteString(w, `{"action":"set","node":{"key":"/k","modifiedIndex":1}}`+"\n")
+	})
+	for _, tc := range []struct {
+		config     client.Config
+		read, wait string
+	}{
+		{client.Config{}, "15s", ""},
+		{client.Config{AllowStale: true}, "0", "0"},
+		{client.Config{ServerMaxStale: true}, "", ""},
+		{client.Config{ServerMaxStale: true, AllowStale: true}, "0", "0"},
+	} {
+		tc.config.Endpoints = []string{member}
+		c, ctx := must(client.New(tc.config)), testContext(t)
+		must(c.Get(ctx, "/k", nil))
+		wantEqual(t, <-sent, tc.read)
+		must(c.Events(ctx, "/k", 1, nil))
+		wantEqual(t, <-sent, tc.wait)
+		for _, err := range c.Watch(ctx, "/k", &client.WatchOptions{Since: 1}) {
+			wantEqual(t, err, nil)
+			break
+		}
+		wantEqual(t, <-sent, tc.wait)
+		c.Close()
+	}
+}

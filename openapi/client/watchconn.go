@@ -18,7 +18,7 @@ import (
 // A watch is silent if nothing changes, but also if its member is cut off, frozen or lagging. Behind a load balancer,
 // the probes of stall.go reach other members, so only the watch's own connection can tell the difference.
 //
-// A watch begins as a plain long poll, which leaves the connection reusable and works with etcd, without a quorum, and
+// A watch begins as a plain long poll, which leaves the connection reusable and works with etcd and
 // through a proxy that buffers. A poll that stays silent gets a second request beside it, a checked stream:
 //   - It has maxStale, so a member that is cut off or lagging ends it.
 //   - It has heartbeats, so silence means that the member is frozen.
@@ -89,9 +89,11 @@ func (w *watcher) send(loop, attempt context.Context, checked bool) (*watchConn,
 		return nil, err
 	}
 	if checked {
-		req.URL.RawQuery += "&maxStale=" + watchMaxStale.String()
+		addMaxStale(req, watchMaxStale)
 		req.Header.Set("Accept", eventStreamType)
 		req.Header.Set("X-Witan-Fallback", "poll") // a member that is short of memory rejects such streams first
+	} else if w.client.config.AllowStale {
+		addMaxStale(req, 0)
 	}
 	ctx, cancel := context.WithCancelCause(loop)
 	defer context.AfterFunc(attempt, func() { cancel(nil) })()

@@ -3,6 +3,7 @@ package rest
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/witan-kv/witan/internal/apierror"
@@ -19,6 +20,9 @@ const (
 	// keepInterval is the period of KeepFresh. It is less than a quarter of the default maxStale of 15 s, so requests
 	// with that default start no reads on a healthy member.
 	keepInterval = 3 * time.Second
+
+	// keepPatience is how long KeepFresh waits for a confirmation. A later one would not satisfy the default maxStale.
+	keepPatience = 15 * time.Second
 )
 
 // Freshness implements the parameter maxStale: it knows how old the member's copy of the keys may be. It learns
@@ -31,8 +35,16 @@ type Freshness struct {
 	Advice string
 
 	mu      sync.Mutex
-	asOf    time.Time     // the copy has every change that was committed by then
-	reading chan struct{} // closed when the current read ends; nil if there is none
+	asOf    atomic.Pointer[time.Time] // see confirmed; written under mu
+	reading chan struct{}             // closed when the current read ends; nil if there is none
+}
+
+// confirmed returns a time such that the copy has every change that was committed by then.
+func (f *Freshness) confirmed() time.Time {
+	if asOf := f.asOf.Load(); asOf != nil {
+		return *asOf
+	}
+	return time.Time{}
 }
 
 // Require fails unless the copy has every change that is older than maxStale. Its rejection has Retry-After, so a
@@ -69,11 +81,11 @@ func (f *Freshness) Refresh(maxStale time.Duration) { f.refresh(maxStale) }
 func (f *Freshness) refresh(maxStale time.Duration) (asOf time.Time, read <-chan struct{}) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.reading == nil && time.Since(f.asOf) >= maxStale/4 {
+	if f.reading == nil && time.Since(f.confirmed()) >= maxStale/4 {
 		f.reading = make(chan struct{})
 		go f.read()
 	}
-	return f.asOf, f.reading
+	return f.confirmed(), f.reading
 }
 
 func (f *Freshness) read() {
@@ -89,24 +101,33 @@ func (f *Freshness) read() {
 }
 
 func (f *Freshness) confirmLocked(asOf time.Time) {
-	if asOf.After(f.asOf) {
-		f.asOf = asOf
+	if asOf.After(f.confirmed()) {
+		f.asOf.Store(&asOf)
 	}
 }
 
 // KeepFresh confirms the copies regularly, until ctx ends. Otherwise the first request after a quiet time would have to
 // wait for a quorum, and would fail during an election, however current the copy is. catchUp must return nil only once
 // the member has applied all that was committed when it was called.
-func KeepFresh(ctx context.Context, catchUp func(context.Context) error, copies ...*Freshness) {
-	for {
+//
+// The confirmations overlap. On a slow disk each takes several syncs, and one after another they would make the copy
+// seem twice as old.
+func KeepFresh(ctx context.Context, catchUp func(ctx context.Context, patience time.Duration) error, copies ...*Freshness) {
+	confirm := func() {
 		begun := time.Now()
-		if catchUp(ctx) == nil {
-			for _, f := range copies {
-				f.mu.Lock()
-				f.confirmLocked(begun)
-				f.mu.Unlock()
-			}
+		if catchUp(ctx, keepPatience) != nil {
+			return
 		}
+		for _, f := range copies {
+			f.mu.Lock()
+			f.confirmLocked(begun)
+			f.mu.Unlock()
+		}
+	}
+	var confirmations sync.WaitGroup
+	defer confirmations.Wait()
+	for {
+		confirmations.Go(confirm)
 		select {
 		case <-beat.Next(keepInterval):
 		case <-ctx.Done():

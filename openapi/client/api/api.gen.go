@@ -1281,7 +1281,7 @@ type GetEventsParams struct {
 	// MinIndex Wait until this member has reached this index before reading. If that takes longer than `timeout` (at most one minute), the request fails with 504 Gateway Timeout. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
 
-	// MaxStale The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the request fails with 503 Service Unavailable, or the stream ends. Not in etcd.
+	// MaxStale The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the request fails with 503 Service Unavailable, or the stream ends. 0 accepts data of any age. Without this parameter, the member's `--max-stale` of 15 s applies: a read then needs a quorum, and a watch ends. Not in etcd.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
 	// WaitIndex An alternative to `since`, used if `since` is not set. 0 selects only future changes.
@@ -1320,7 +1320,7 @@ type HeadEventsParams struct {
 	// MinIndex Wait until this member has reached this index before reading. If that takes longer than `timeout` (at most one minute), the request fails with 504 Gateway Timeout. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
 
-	// MaxStale The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the request fails with 503 Service Unavailable, or the stream ends. Not in etcd.
+	// MaxStale The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the request fails with 503 Service Unavailable, or the stream ends. 0 accepts data of any age. Without this parameter, the member's `--max-stale` of 15 s applies: a read then needs a quorum, and a watch ends. Not in etcd.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
 	// WaitIndex An alternative to `since`, used if `since` is not set. 0 selects only future changes.
@@ -1344,7 +1344,7 @@ type GetHistoryParams struct {
 	// Quorum Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
-	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `15s`.
+	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `15s`. 0 accepts data of any age. Without this parameter, a read needs a quorum once the data is older than the member's `--max-stale` of 15 s.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
 	// MinIndex Wait until this member has reached this index before reading. If that takes longer than `timeout` (at most one minute), the request fails with 504 Gateway Timeout. Not in etcd.
@@ -1375,7 +1375,7 @@ type HeadHistoryParams struct {
 	// Quorum Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
-	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `15s`.
+	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `15s`. 0 accepts data of any age. Without this parameter, a read needs a quorum once the data is older than the member's `--max-stale` of 15 s.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
 	// MinIndex Wait until this member has reached this index before reading. If that takes longer than `timeout` (at most one minute), the request fails with 504 Gateway Timeout. Not in etcd.
@@ -1457,7 +1457,7 @@ type GetRootParams struct {
 	// Heartbeat Send a heartbeat when a stream has been idle for this long (at least `100ms`). The heartbeat is a newline if you set `stream`, or a comment line for server-sent events. Not in etcd.
 	Heartbeat *Heartbeat `form:"heartbeat,omitempty" json:"heartbeat,omitempty"`
 
-	// MaxStale The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the request fails with 503 Service Unavailable, or the stream ends. Not in etcd.
+	// MaxStale The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the request fails with 503 Service Unavailable, or the stream ends. 0 accepts data of any age. Without this parameter, the member's `--max-stale` of 15 s applies: a read then needs a quorum, and a watch ends. Not in etcd.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
 	// XEtcdIndex The highest index that you have received from any member. If you send it, your write is assigned a higher index, even if the keys
@@ -1684,7 +1684,7 @@ type GetKeyParams struct {
 	// Heartbeat Send a heartbeat when a stream has been idle for this long (at least `100ms`). The heartbeat is a newline if you set `stream`, or a comment line for server-sent events. Not in etcd.
 	Heartbeat *Heartbeat `form:"heartbeat,omitempty" json:"heartbeat,omitempty"`
 
-	// MaxStale The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the request fails with 503 Service Unavailable, or the stream ends. Not in etcd.
+	// MaxStale The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the request fails with 503 Service Unavailable, or the stream ends. 0 accepts data of any age. Without this parameter, the member's `--max-stale` of 15 s applies: a read then needs a quorum, and a watch ends. Not in etcd.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
 	// XEtcdIndex The highest index that you have received from any member. If you send it, your write is assigned a higher index, even if the keys
@@ -1915,7 +1915,7 @@ type SearchParams struct {
 	// Quorum Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
-	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `15s`.
+	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `15s`. 0 accepts data of any age. Without this parameter, a read needs a quorum once the data is older than the member's `--max-stale` of 15 s.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
 	// AtIndex Read the tree as it was immediately after this index. 0 reads the current state. The request fails with error code 401 if that state is no longer in the history, or with error code 203 if this member has not reached the index. Not in etcd.
@@ -1991,7 +1991,7 @@ type HeadSearchParams struct {
 	// Quorum Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
-	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `15s`.
+	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `15s`. 0 accepts data of any age. Without this parameter, a read needs a quorum once the data is older than the member's `--max-stale` of 15 s.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
 	// AtIndex Read the tree as it was immediately after this index. 0 reads the current state. The request fails with error code 401 if that state is no longer in the history, or with error code 203 if this member has not reached the index. Not in etcd.

@@ -386,7 +386,7 @@ type GetFlatKeysParams struct {
 	// Heartbeat How often an idle stream of server-sent events sends a new event ID. The default is 15 seconds.
 	Heartbeat *string `form:"heartbeat,omitempty" json:"heartbeat,omitempty"`
 
-	// MaxStale The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the request fails with 503 Service Unavailable, or the stream ends. Use it with `wait`.
+	// MaxStale The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the request fails with 503 Service Unavailable, or the stream ends. Use it with `wait`. The default is the member's `--max-stale` of 15 s, and 0 accepts data of any age.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
 	// Key The key or prefix. Use this parameter instead of `/v3/keys/{key}` if a proxy might rewrite the path.
@@ -473,7 +473,7 @@ type GetFlatKeyParams struct {
 	// Heartbeat How often an idle stream of server-sent events sends a new event ID. The default is 15 seconds.
 	Heartbeat *string `form:"heartbeat,omitempty" json:"heartbeat,omitempty"`
 
-	// MaxStale The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the request fails with 503 Service Unavailable, or the stream ends. Use it with `wait`.
+	// MaxStale The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the request fails with 503 Service Unavailable, or the stream ends. Use it with `wait`. The default is the member's `--max-stale` of 15 s, and 0 accepts data of any age.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
 	// LastEventID Resume a stream of server-sent events after this revision. It takes precedence over `revision`.
@@ -548,7 +548,7 @@ type HeadFlatKeyParams struct {
 	// Heartbeat How often an idle stream of server-sent events sends a new event ID. The default is 15 seconds.
 	Heartbeat *string `form:"heartbeat,omitempty" json:"heartbeat,omitempty"`
 
-	// MaxStale The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the request fails with 503 Service Unavailable, or the stream ends. Use it with `wait`.
+	// MaxStale The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the request fails with 503 Service Unavailable, or the stream ends. Use it with `wait`. The default is the member's `--max-stale` of 15 s, and 0 accepts data of any age.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
 	// LastEventID Resume a stream of server-sent events after this revision. It takes precedence over `revision`.

@@ -7,7 +7,7 @@ import { configure } from "./config.js";
 import { Election } from "./election.js";
 import { WaitTimeoutError, WitanError } from "./errors.js";
 import { Keeper } from "./keeper.js";
-import { Node, descendants, encodeOperation, eventOf, keyTTL, startWatch } from "./keys.js";
+import { Node, consistency, descendants, encodeOperation, eventOf, keyTTL, startWatch } from "./keys.js";
 import { Lease } from "./lease.js";
 import { MAX_PLACE_TTL, Waiter } from "./line.js";
 import { DEFAULT_TTL, checkFunction, checkOptions } from "./options.js";
@@ -81,7 +81,7 @@ export class Client {
    */
   async get(key, options = {}) {
     const { quorum = true, signal } = checkOptions(options, "quorum", "signal");
-    const response = await this.#session.call(signal, { method: "GET", path: keyPath(key), query: { quorum, encoding: "base64" } });
+    const response = await this.#session.call(signal, { method: "GET", path: keyPath(key), query: { ...consistency(quorum), encoding: "base64" } });
     return new Node(response.json().node, response.index);
   }
 
@@ -97,7 +97,7 @@ export class Client {
   async list(directory, options = {}) {
     const { recursive, quorum = true, signal } = checkOptions(options, "recursive", "quorum", "signal");
     const path = `/v2/keys${quote(checkDirectory(directory))}/`; // a role's pattern /app/* matches /app/, but not /app
-    const response = await this.#session.call(signal, { method: "GET", path, query: { recursive, quorum, encoding: "base64" } });
+    const response = await this.#session.call(signal, { method: "GET", path, query: { recursive, ...consistency(quorum), encoding: "base64" } });
     const { node } = response.json();
     if (!node.dir) {
       throw new WitanError(`${directory} is not a directory; read it with get`);

@@ -147,3 +147,11 @@ function eventReader(poller, prefix, timeout) {
     return eventOf(unread.shift());
   };
 }
+
+/**
+ * @param {boolean} quorum
+ * @returns {import("./wire.js").Query} the parameters of a read that is linearizable, or else accepts data of any age
+ */
+export function consistency(quorum) {
+  return quorum ? { quorum } : { maxStale: 0 };
+}

@@ -120,7 +120,7 @@ class Client:
 
         It raises NotFoundError, InvalidNameError and the errors of a read (see Client).
         """
-        query = "?quorum=true&encoding=base64" if quorum else "?encoding=base64"
+        query = "?quorum=true&encoding=base64" if quorum else "?maxStale=0&encoding=base64"
         response = self._session.send(Request("GET", "/v2/keys" + quote(check_key(key)) + query))
         return node_of(response.json()["node"], response.index)
 
@@ -129,7 +129,7 @@ class Client:
 
         It raises NotFoundError, InvalidNameError, WitanError for a key, and the errors of a read (see Client).
         """
-        query = {"recursive": recursive, "quorum": quorum, "encoding": "base64"}
+        query = {"recursive": recursive, "quorum": quorum, "maxStale": None if quorum else 0, "encoding": "base64"}
         # A role's pattern /app/* matches /app/, but not /app.
         response = self._session.send(Request("GET", f"/v2/keys{quote(check_directory(directory))}/", query))
         fields = response.json()["node"]

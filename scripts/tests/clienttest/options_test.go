@@ -84,7 +84,8 @@ func testReadOptions(t *testing.T, p *program, front *proxy) {
 				return true
 			})
 			p.do(op, merged(options, args{"key": key})).ok()
-			if query := await(t, queries); (query.Get("quorum") == "true") != (options["quorum"] != false) {
+			query, stale := await(t, queries), options["quorum"] == false
+			if (query.Get("quorum") == "true") == stale || (query.Get("maxStale") == "0") != stale {
 				t.Errorf("%s with %v has sent %v", op, options, query)
 			}
 		}

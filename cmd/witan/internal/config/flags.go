@@ -121,6 +121,7 @@ type Config struct {
 	Groups           int           `flag:"groups" default:"1" validate:"min=1,max=64" help:"number of Raft groups that the v2 keys are spread over, 1 to 64; cannot be changed later"`
 	EventHistory     int           `flag:"event-history" default:"100000" validate:"min=1" help:"number of past events that each Raft group keeps for v2 watches"`
 	KeepVersions     time.Duration `flag:"keep-versions" default:"720h" help:"how long to keep the version history of v2 keys without a TTL, for undo; 0 discards it"`
+	MaxStale         time.Duration `flag:"max-stale" default:"15s" help:"how long a member without a quorum keeps serving HTTP reads and watches that have no maxStale; with 0, for ever, as in etcd. The default grows to five election timeouts if that is longer"`
 	MaxValueBytes    int           `flag:"max-value-bytes" default:"1048576" validate:"min=1,max=10485760" help:"maximum size of a value, in bytes"`
 	MaxBatchBytes    int           `flag:"max-batch-bytes" default:"1048576" validate:"min=1,max=4194304" help:"maximum size of a batch, in bytes of JSON"`
 	MemoryLimit      string        `flag:"memory-limit" help:"memory the process may use, such as 512MiB (default the cgroup's limit, or half of the machine's memory)"`

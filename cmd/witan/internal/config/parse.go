@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/witan-kv/witan/internal/clusterkey"
 )
@@ -101,6 +102,9 @@ func (c *Config) derive() {
 		for _, u := range c.AdvertisePeer {
 			c.InitialCluster = append(c.InitialCluster, c.Name+"="+u)
 		}
+	}
+	if !c.IsSet("max-stale") { // the default must outlast an election, even one with a split vote
+		c.MaxStale = max(c.MaxStale, 5*time.Duration(c.Election)*time.Millisecond)
 	}
 	c.EnableV2 = true // whatever the flag says
 	if c.Debug {

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -56,6 +57,25 @@ func TestDerivedSettings(t *testing.T) {
 	}
 	if c.DataDir != "infra1.etcd" || c.LogLevel != "debug" {
 		t.Errorf("data directory %q, level %q", c.DataDir, c.LogLevel)
+	}
+}
+
+func TestMaxStale(t *testing.T) {
+	for args, want := range map[string]string{
+		"":                         "15s",
+		"--max-stale 0":            "0s",
+		"--election-timeout 10000": "50s",
+		"--election-timeout 10000 --max-stale 2s": "2s",
+		"--max-stale 500ms":                       "the least is 1s",
+	} {
+		c, _ := parse(t, strings.Fields(args), nil)
+		got := c.MaxStale.String()
+		if err := c.Validate(); err != nil {
+			got = err.Error()
+		}
+		if !strings.Contains(got, want) || want == "0s" && got != want {
+			t.Errorf("%q: got %s, want %s", args, got, want)
+		}
 	}
 }
 

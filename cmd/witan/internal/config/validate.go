@@ -30,6 +30,9 @@ func (c *Config) Validate() error {
 	if c.BackupInterval != 0 && c.BackupInterval < time.Second {
 		errs = append(errs, fmt.Errorf("--backup-interval: %v is too short; the least is 1s, and 0 is for none", c.BackupInterval))
 	}
+	if c.MaxStale != 0 && c.MaxStale < time.Second {
+		errs = append(errs, fmt.Errorf("--max-stale: %v is too short; the least is 1s, and 0 is for no limit", c.MaxStale))
+	}
 	if err := c.V3.parseRetention(); err != nil {
 		errs = append(errs, err)
 	}

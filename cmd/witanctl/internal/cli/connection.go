@@ -143,7 +143,8 @@ func (c Connection) Config(ctx context.Context, app *App) (config client.Config,
 	if c.followsPasswordFile() {
 		config.Transport = passwordTransport{config.Transport, &passwordFile{app: app, name: c.PasswordFile, password: config.Password}}
 	}
-	config.AllowStale = c.AllowStale || app.IsEtcdctl() // etcd serves reads of any age
+	config.AllowStale = c.AllowStale
+	config.ServerMaxStale = app.IsEtcdctl()
 	config.Endpoints, err = c.sync(ctx, app, config)
 	if err == nil {
 		c.debugf(app, "Cluster-Endpoints: %s", strings.Join(config.Endpoints, ", "))

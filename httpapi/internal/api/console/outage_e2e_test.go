@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/internal/testutil/binaries"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 func TestE2EWithoutAQuorum(t *testing.T) {
@@ -37,6 +38,25 @@ func TestE2EWithoutAQuorum(t *testing.T) {
 	p.waitFor(`/^(Enabled|Unknown)$/.test(document.querySelector("main .badge").textContent)`)
 	p.gone("full access", "Raft Internal Error")
 	p.shot("users-no-quorum")
+}
+
+func TestE2EKeysStayVisibleWithoutAQuorum(t *testing.T) {
+	t.Parallel()
+	c := binaries.StartCluster(t, 3, "--max-stale=1s")
+	s := valueStore{t, c[0].URL, "v2"}
+	s.put("/key", "old")
+	p := openPage(t, c[0].URL, "#/cluster")
+	p.expectOutage()
+	c[1].Kill()
+	c[2].Kill()
+	poll.Until(t, "the member rejects a plain watch", func() bool {
+		resp, err := http.Get(c[0].URL + "/v2/keys/key?wait=true&timeout=1ms")
+		return err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusServiceUnavailable
+	})
+	p.open(s.route("/key"))
+	p.within("#banner").see("No quorum")
+	p.see("old")
+	p.shot("keys-no-quorum")
 }
 
 func TestE2EErrorsAreInPlainWords(t *testing.T) {

@@ -106,6 +106,9 @@ func (c *call) begin() error {
 	return nil
 }
 
+// errCutOff names no way to accept old data, because these routes need a quorum to begin with.
+var errCutOff = apierror.New(apierror.Unavailable, "this member has lost contact with its quorum; ask another member").Retry(time.Second)
+
 // beginWait makes c.ctx end as soon as the client leaves or the server closes. That costs a goroutine,
 // which a request that gets a free lock or job does without.
 func (c *call) beginWait() {
@@ -117,6 +120,10 @@ func (c *call) beginWait() {
 	closing := context.AfterFunc(c.server.config.Closing, func() { c.cancel(cluster.ErrStopped) })
 	reading := clientconn.OnDisconnect(c.r, func() { c.cancel(nil) })
 	c.end = func() { closing(); reading() }
+	if limit := c.server.config.StaleLimit; c.r.Method == http.MethodGet {
+		stale := limit.AfterExceeded(func() { c.cancel(errCutOff) })
+		c.end = func() { stale(); closing(); reading() }
+	}
 }
 
 func (c *call) close() {
@@ -165,6 +172,8 @@ func (c *call) reject(err error) {
 	switch {
 	case errors.Is(err, context.Canceled) && errors.Is(context.Cause(c.ctx), cluster.ErrStopped):
 		err = apierror.New(apierror.Unavailable, "the server is shutting down; send the request to another one").Retry(time.Second)
+	case errors.Is(err, context.Canceled) && errors.Is(context.Cause(c.ctx), errCutOff):
+		err = errCutOff
 	case errors.Is(err, coord.ErrOtherRequest):
 		err = withStatus(http.StatusUnprocessableEntity, err)
 	case errors.Is(err, coord.ErrEnded):

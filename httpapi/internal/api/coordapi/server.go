@@ -21,6 +21,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/auth/access"
 	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/rest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/coord"
 )
@@ -42,6 +43,9 @@ type Config struct {
 
 	// Now is the wall clock from which the "expiration" of keys is computed.
 	Now func() time.Time
+
+	// StaleLimit ends the GETs that wait. Other requests that wait renew their place, which fails without a quorum.
+	StaleLimit *rest.StaleLimit
 
 	// Closing ends the requests that wait.
 	Closing context.Context

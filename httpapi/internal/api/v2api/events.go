@@ -8,10 +8,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/internal/apierror"
+	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
 
@@ -41,6 +43,9 @@ func (s *Server) handleEvents(w http.ResponseWriter, r *http.Request) {
 	}
 	if wait {
 		observe.SetMethod(w, observe.Watch)
+	} else if err := s.catchUpIfStale(r, req.Key, &o); err != nil {
+		s.writeError(w, r, err)
+		return
 	}
 	err := s.respondWithEvents(r, req, &o, func(sub *subscription, share *budget.Share) error {
 		// Without a quorum the wait fails. The page then ends at a lower index, which it reports.
@@ -50,6 +55,17 @@ func (s *Server) handleEvents(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		s.writeError(w, r, err)
 	}
+}
+
+// catchUpIfStale gives a page of events that does not wait the guarantee of getRecent.
+func (s *Server) catchUpIfStale(r *http.Request, prefix store.Key, o *readOptions) error {
+	if !o.hasDefaultAge() || !s.staleLimit.Exceeded() {
+		return nil
+	}
+	a, err := s.getRecent(r, o, cluster.Read{Key: prefix, Recursive: true})
+	closeTree(a)
+	o.anyAge = true // the copy is current now, even if other groups still exceed the limit
+	return unlessMissing(err, false)
 }
 
 // writeEvents responds with one page of the available events. If wait is set, it waits

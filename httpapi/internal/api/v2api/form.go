@@ -301,13 +301,16 @@ func (f *form) duration(p param) time.Duration {
 	return max(d, time.Nanosecond)
 }
 
-// maxStale returns that parameter. An explicit zero is the same as none, as for services.
+// maxStale returns that parameter, or 0 if it is zero or not given.
 func (f *form) maxStale() time.Duration {
 	if d := f.duration(paramMaxStale); d > time.Nanosecond {
 		return d
 	}
 	return 0
 }
+
+// anyAge reports whether the request has maxStale=0.
+func (f *form) anyAge() bool { return f.given[paramMaxStale] && f.maxStale() == 0 }
 
 // choice returns one of the allowed words, "" if the parameter is not given.
 func (f *form) choice(p param, allowed ...string) string {

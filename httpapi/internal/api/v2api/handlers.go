@@ -28,6 +28,7 @@ func New(b Backend, c Config) *Server {
 		closeTree(root)
 		return err
 	}
+	s.staleLimit = rest.NewStaleLimit(&s.fresh, c.Stale)
 	return s
 }
 
@@ -42,6 +43,9 @@ func (s *Server) DoFor(ctx context.Context, key store.Key, cmd store.Command) (c
 
 // Freshness returns the age of the keys, for rest.KeepFresh.
 func (s *Server) Freshness() *rest.Freshness { return &s.fresh }
+
+// StaleLimit returns the limit of Config.Stale. The caller must enforce it, also on the watches in Config.LongPolls.
+func (s *Server) StaleLimit() *rest.StaleLimit { return s.staleLimit }
 
 // Handlers returns the handlers for the rows of route.Table that this package serves.
 func (s *Server) Handlers() route.Handlers {

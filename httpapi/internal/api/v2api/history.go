@@ -31,7 +31,7 @@ func (s *Server) serveHistory(w http.ResponseWriter, r *http.Request) error {
 	f.rejectTime()
 	o := readOptions{
 		base64: f.base64(), limit: cmp.Or(f.number(paramLimit, maxLimit), defaultLimit),
-		minIndex: f.uint(paramMinIndex), timeout: f.duration(paramTimeout), maxStale: f.maxStale(),
+		minIndex: f.uint(paramMinIndex), timeout: f.duration(paramTimeout), maxStale: f.maxStale(), anyAge: f.anyAge(),
 	}
 	read := cluster.Read{
 		Key: key, Quorum: f.bool(paramQuorum), Seen: f.seen(r.Header),
@@ -54,7 +54,7 @@ func (s *Server) writeHistory(w http.ResponseWriter, r *http.Request, read clust
 	if !share.Take(streamBytes) {
 		return budget.ErrExhausted
 	}
-	result, err := s.backend.Get(r.Context(), read)
+	result, err := s.getRecent(r, o, read)
 	if err != nil {
 		return err
 	}
@@ -86,6 +86,9 @@ func linkOlder(h http.Header, r *http.Request, key store.Key, next uint64, o *re
 	query := url.Values{"after": {after}, "minIndex": {after}, "limit": {strconv.Itoa(o.limit)}}
 	if o.base64 {
 		query.Set("encoding", "base64")
+	}
+	if o.anyAge {
+		query.Set("maxStale", "0")
 	}
 	rest.SetNextPage(h, r, route.History+key.String(), query.Encode(), after)
 }

@@ -39,6 +39,7 @@ type readOptions struct {
 	partial           bool
 
 	maxStale           time.Duration
+	anyAge             bool // maxStale=0
 	timeout, heartbeat time.Duration
 	eventStream        bool // server-sent events
 }
@@ -60,6 +61,7 @@ func (f *form) readOptions() readOptions {
 		minIndex:  f.uint(paramMinIndex),
 		heartbeat: f.duration(paramHeartbeat),
 		maxStale:  f.maxStale(),
+		anyAge:    f.anyAge(),
 	}
 	if o.minIndex > 0 || f.bool(paramWait) { // elsewhere it means nothing and is ignored, as in v2
 		o.timeout = f.duration(paramTimeout)
@@ -112,6 +114,9 @@ func (f *form) rejectTime() {
 		f.fail(apierror.V2InvalidField, `"atTime" is for /v2/keys and /v2/search, whose X-Etcd-Index is the index of that time`)
 	}
 }
+
+// hasDefaultAge reports whether the server's limit for the age of the copy applies, because the request has no maxStale.
+func (o *readOptions) hasDefaultAge() bool { return o.maxStale == 0 && !o.anyAge }
 
 // selection returns the part of a directory that the options ask for.
 func (o *readOptions) selection() store.Selection {

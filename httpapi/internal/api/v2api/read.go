@@ -44,7 +44,7 @@ func (l *listing) read(key store.Key, p *params) (err error) {
 		return l.writeRaw()
 	case !p.read.count && !countsDown && isNotModified(r, node):
 		writeEmpty(w, http.StatusNotModified, l.result)
-	case l.result.Tree != nil || len(node.Value) > longValue || p.read != readOptions{base64: p.read.base64, maxStale: p.read.maxStale}:
+	case l.result.Tree != nil || len(node.Value) > longValue || p.read != readOptions{base64: p.read.base64, maxStale: p.read.maxStale, anyAge: p.read.anyAge}:
 		return l.write()
 	default:
 		writeNode(w, r, l.result, p.read.base64)
@@ -82,7 +82,7 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, key store.Key, p *p
 	if p.quorum || when != nil {
 		defer clientconn.CancelOnDisconnect(r)()
 	}
-	result, err := s.backend.Get(r.Context(), cluster.Read{
+	result, err := s.getRecent(r, &p.read, cluster.Read{
 		Key:       key,
 		Recursive: p.recursive,
 		Quorum:    p.quorum && r.Method != http.MethodHead, // docs/internals/v2-contract.md §1.2
@@ -97,6 +97,22 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, key store.Key, p *p
 	e, rejected := errors.AsType[*store.Error](err)
 	if when != nil && (err == nil || rejected && (e.Code == store.CodeKeyNotFound || e.Code == store.CodeNotDir)) {
 		w.Header().Set(timefmt.Header, timefmt.Format(when.At, time.UTC))
+	}
+	return result, err
+}
+
+// getRecent is backend.Get, except that a plain read of a copy beyond the stale limit becomes a quorum read. That fails
+// only after the request timeout, which is intended: Patroni's client leaves a slow member, but not one that refuses.
+func (s *Server) getRecent(r *http.Request, o *readOptions, read cluster.Read) (cluster.Answer, error) {
+	isPlain := !read.Quorum && read.At == 0 && read.Time == nil
+	if !isPlain || !o.hasDefaultAge() || !s.staleLimit.Exceeded() {
+		return s.backend.Get(r.Context(), read)
+	}
+	defer clientconn.CancelOnDisconnect(r)()
+	read.Quorum = true
+	result, err := s.backend.Get(r.Context(), read)
+	if errors.Is(err, cluster.ErrTimeout) {
+		return result, s.staleLimit.Err()
 	}
 	return result, err
 }

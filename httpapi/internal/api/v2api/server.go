@@ -58,6 +58,9 @@ type Config struct {
 	// WriteTimeout is how long a client may take to read one chunk of a long response.
 	WriteTimeout time.Duration
 
+	// Stale limits the age of the copy for reads and watches that have no maxStale. It is optional.
+	Stale rest.StalePolicy
+
 	// Now is the wall clock from which the "expiration" field is computed.
 	Now func() time.Time
 
@@ -71,6 +74,7 @@ type Server struct {
 	config      Config
 	encodeSlots chan struct{} // semaphore: listings that are being encoded
 	fresh       rest.Freshness
+	staleLimit  *rest.StaleLimit
 	settings    settingsDirs
 }
 

@@ -15,6 +15,10 @@ var noBuffering = []string{"no"}
 // once, and the events follow without a time limit (docs/internals/v2-contract.md §2.1). A watch that ends without an
 // event has an empty body, which makes clients watch again.
 func (s *Server) watch(w http.ResponseWriter, r *http.Request, key store.Key, p *params) {
+	if err := s.staleLimit.Admit(r.Context()); err != nil {
+		s.writeError(w, r, err)
+		return
+	}
 	watcher, result, err := s.backend.Watch(r.Context(), watch.Request{
 		Key: key, Recursive: p.recursive, Stream: p.stream, From: p.waitIndex,
 	})

@@ -49,12 +49,21 @@ func (s *Server) subscribe(r *http.Request, req watch.Request, o *readOptions) (
 			return nil, err
 		}
 	}
+	if o.hasDefaultAge() {
+		if err := s.staleLimit.Admit(r.Context()); err != nil {
+			return nil, err
+		}
+	}
 	req.Hidden = o.hidden
 	if sub.watcher, sub.result, err = s.backend.Watch(r.Context(), req); err != nil {
 		return nil, err
 	}
 	ctx, cancel := s.untilClose(r)
 	sub.done, sub.cancel = ctx.Done(), cancel
+	if o.hasDefaultAge() {
+		stop := s.staleLimit.AfterExceeded(cancel)
+		sub.cancel = func() { stop(); cancel() }
+	}
 	return sub, nil
 }
 
@@ -89,7 +98,7 @@ func (sub *subscription) Wake() {
 }
 
 // poll returns the next available event, or nil, without waiting. The error is also watch.ErrEnded
-// when the client has left or the server closes.
+// when the client has left, the server closes or the stale limit is exceeded.
 func (sub *subscription) poll() (*store.Event, error) {
 	if err := sub.checkFresh(); err != nil {
 		return nil, err

@@ -93,7 +93,7 @@ type params struct {
 	withLeases bool
 	search     *rest.Search
 
-	eventStream                  bool
+	eventStream, hasMaxStale     bool
 	timeout, heartbeat, maxStale time.Duration
 
 	ttl, lease int64
@@ -118,7 +118,7 @@ func parseParams(r *http.Request) (params, error) {
 		key: []byte(key), prefix: q.bool("prefix"), serializable: q.bool("serializable"), keysOnly: q.bool("keysOnly"), all: q.bool("all"),
 		revision: q.number("revision", 1, math.MaxInt64), limit: int(q.number("limit", 1, maxLimit)), after: []byte(q.values["after"]),
 		delimiter: q.text("delimiter"), withLeases: q.bool("leases"), atTime: q.text("atTime"),
-		timeout: q.duration("timeout"), heartbeat: q.duration("heartbeat"), maxStale: q.maxStale(),
+		timeout: q.duration("timeout"), heartbeat: q.duration("heartbeat"), maxStale: q.maxStale(), hasMaxStale: q.has("maxStale"),
 		ttl: q.seconds("ttl"), lease: q.number("lease", math.MinInt64, math.MaxInt64),
 	}
 	p.op = opOf(r.Method, p.prefix, q.bool("wait"), q.bool("count"))

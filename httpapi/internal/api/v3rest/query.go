@@ -128,7 +128,7 @@ func (q *query) duration(name string) time.Duration {
 	return d
 }
 
-// maxStale takes zero for none, as v2 does.
+// maxStale accepts zero, which means any age.
 func (q *query) maxStale() time.Duration {
 	if !q.has("maxStale") {
 		return 0

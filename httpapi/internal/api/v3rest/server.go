@@ -44,6 +44,9 @@ type Config struct {
 	Memory *budget.Budget  // for large responses
 	CORS   httpserver.CORS // the origins whose pages may make changes
 
+	// Stale limits the age of the copy for waits that have no maxStale.
+	Stale rest.StalePolicy
+
 	// Closing is canceled when the server begins to close. It ends waits.
 	Closing context.Context
 }
@@ -54,7 +57,9 @@ type Server struct {
 	config   Config
 	kv       pb.KVServer
 	leases   pb.LeaseServer
-	fresh    rest.Freshness
+
+	fresh      rest.Freshness
+	staleLimit *rest.StaleLimit
 }
 
 // New returns a Server for the keys of the services.
@@ -62,6 +67,7 @@ func New(services *v3api.Services, c Config) *Server {
 	s := &Server{services: services, config: c}
 	services.Register(s)
 	s.fresh.Confirm = s.confirm
+	s.staleLimit = rest.NewStaleLimit(&s.fresh, c.Stale)
 	return s
 }
 

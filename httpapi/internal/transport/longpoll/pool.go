@@ -210,6 +210,18 @@ func (p *Pool) Close(ctx context.Context) error {
 	return ctx.Err()
 }
 
+// EndWatches ends the parked watches without an event. Their connections stay open, and suspended requests wait on.
+func (p *Pool) EndWatches() {
+	for _, c := range p.all() {
+		c.mu.Lock()
+		w := c.watcher
+		c.mu.Unlock()
+		if w != nil {
+			w.Close() // wakes c, and a sender finishes the response
+		}
+	}
+}
+
 func (p *Pool) all() []*conn {
 	p.mu.Lock()
 	defer p.mu.Unlock()

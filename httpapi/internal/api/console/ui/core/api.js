@@ -103,7 +103,7 @@ export async function send(call, signal = actions.signal) {
   headers.set("X-Witan-Poll", "true"); // the audit log then counts repeated reads, instead of giving each a line
   if (call.json !== undefined) headers.set("Content-Type", "application/json");
   const body = call.json === undefined ? call.body : JSON.stringify(call.json);
-  const response = await fetch(urlOf(call), { method: call.method, headers, body, signal, cache: "no-store" }).catch(unanswered(signal));
+  const response = await fetch(urlOf(atAnyAge(call)), { method: call.method, headers, body, signal, cache: "no-store" }).catch(unanswered(signal));
   if (response.status >= 400) throw await refusal(response);
   return response;
 }
@@ -125,6 +125,18 @@ export async function fetchJSON(call, signal = actions.signal) {
  */
 export function hasStatus(error, ...statuses) {
   return error instanceof ApiError && statuses.includes(error.status);
+}
+
+/**
+ * People need to see the keys during an outage too, and the console tells them when the quorum is lost.
+ * @param {Call} call
+ * @returns {Call} with maxStale=0, if it reads the member's own copy of the v2 keys and sets no limit of its own
+ */
+function atAnyAge(call) {
+  const reads = (call.method ?? "GET") === "GET" || call.method === "HEAD";
+  const ofKeys = /^v2\/(keys|search|history|events)\b/.test(call.path);
+  if (!reads || !ofKeys || call.query?.quorum) return call;
+  return { ...call, query: { maxStale: 0, ...call.query } };
 }
 
 /**

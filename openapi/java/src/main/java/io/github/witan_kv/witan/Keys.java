@@ -67,7 +67,8 @@ record Keys(Session session) {
     }
 
     private static Request read(String key, List<ReadOption> options) {
-        return request("GET", key).with("quorum", !options.contains(ReadOption.STALE)).with("encoding", "base64");
+        Request read = request("GET", key).with("encoding", "base64");
+        return options.contains(ReadOption.STALE) ? read.with("maxStale", 0) : read.with("quorum", true);
     }
 
     private static Request write(String method, String key, Map<String, Object> parameters) {
