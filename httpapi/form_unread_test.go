@@ -45,6 +45,17 @@ func TestUnreadInputChangesNothing(t *testing.T) {
 		{"PUT", key, "value=a=1&ttl=9&b=2", "", `before "b"`},
 		{"PUT", key, "value=Tom & Jerry", "", `before " Jerry"`},
 		{"POST", "/v2/keys/q", "value=make&&install", "", `before "install"`},
+		{"PUT", key, `value={"link":"a&x=1"}`, "", `before "x"`},
+		{"PUT", key, "value=run a&x=1", "", `before "x"`},
+		{"PUT", key, "value=http://h/?a=1&value=2", "", `before "value"`},
+
+		// A plus sign would become a space.
+		{"PUT", key, "value=q3Zr+7Lw0v/Xk1m9=", "", "--data-urlencode"},
+		{"PUT", key, "ttl=9&v%61lue=/find?a+b&prevExist=true", "", "become a space"},
+		{"PUT", key, `value={"phone":"+49"}`, "", "become a space"},
+		{"PUT", key, "value=1 + 1", "", "become a space"},
+		{"PUT", key, "value=a+\tb", "", "become a space"},
+		{"POST", "/v2/keys/q", "value=g++\nmake", "", "become a space"},
 
 		// Another key would be changed.
 		{"POST", batch, `{"ops":[{"op":"delete","key":"/a/eve/.."}]}`, apitest.AsJSON, `segment ".."`},
@@ -126,6 +137,12 @@ func TestHarmlessInputIsIgnored(t *testing.T) {
 		{"PUT", key, "client[id]=7&value=new&note=prevValue", "", `"value":"new"`},
 		{"PUT", key, "value=a%3D1%3F&client=7", "", `"value":"a=1?"`},
 		{"PUT", key, "value=http://h/?a=1&ttl=9&", "", `"value":"http://h/?a=1"`},
+		{"PUT", key, "value=a+b", "", `"value":"a b"`},
+		{"PUT", key, "value=a+b%3D%2B%22&client=a b+c&value=2", "", `"value":"a b=+\""`},
+		{"PUT", key, `value="Hello world"&ttl=9`, "", `"value":"\"Hello world\""`},
+		{"PUT", key, "value=a%2Bb=", "", `"value":"a+b="`},
+		{"PUT", key + "?value=a+b=", "", "", `"value":"a b="`},
+		{"PUT", key + "?raw=true", "value=a+b=&c", "", `"value":"value=a+b=`},
 		{"PUT", key, "client=a=1&flag&value=aGk=", "", `"value":"aGk="`},
 		{"PUT", "/v2/keys/b/../a", "value=new", "", `"key":"/a"`},
 		{"POST", "/v2/batch", `{"ops":[{"op":"set","key":"/.../..a/.b"}]}`, apitest.AsJSON, `"key":"/.../..a/.b"`},

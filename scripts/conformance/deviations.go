@@ -94,6 +94,10 @@ func requestDeviations() []deviation {
 		why:   "a body or a misspelled parameter that would not be read is refused if the value, a ttl or a condition may be in it; etcd ignores it",
 		amend: amendUnread,
 	}, {
+		name: "unencoded-value", where: "docs/internals/v2-contract.md §1.3",
+		why:   "a value that was evidently not encoded is refused if a + or an & would change it; etcd stores the changed value",
+		amend: amendUnencoded,
+	}, {
 		name: "connect", where: "docs/internals/v2-contract.md §8.1",
 		why: "the connection ends after a refused CONNECT, since the bytes behind it may be meant for the tunnel; etcd reads them as a request",
 		explains: func(x *exchange, d difference) bool {
@@ -169,6 +173,18 @@ func amendUnread(x *exchange) (amendment, bool) {
 		return amendment{}, false
 	}
 	return amendment{side: right, req: req}, true
+}
+
+// amendUnencoded recognizes witan's error 209 for a value that decoding would change. It sends witan the form as etcd
+// has read it.
+func amendUnencoded(x *exchange) (amendment, bool) {
+	req := x.reqs[right]
+	if errorCode(x.responses[right]) != 209 || !strings.Contains(string(x.responses[right].body), "--data-urlencode") {
+		return amendment{}, false
+	}
+	form, err := url.ParseQuery(req.body)
+	req.body = form.Encode()
+	return amendment{side: right, req: req}, err == nil && req.body != x.reqs[right].body
 }
 
 // amendLengths recognizes witan's rejection of a request with both Content-Length and

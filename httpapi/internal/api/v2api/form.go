@@ -161,6 +161,9 @@ func parseForm(r *http.Request) form {
 	case !isForm && body != "":
 		f.checkUnreadBody(r, body)
 	}
+	if isForm {
+		f.checkValueEncoding(body)
+	}
 	if strayInQuery {
 		f.checkSpelling(r.Method, r.URL.RawQuery)
 	}

@@ -56,30 +56,47 @@ func (f *form) checkStrayFields(r *http.Request, body string) {
 	default:
 		f.checkUnreadText(r.Method, text, "a body that is not a form")
 		f.checkSpelling(r.Method, body)
-		f.checkCutValue(body)
 	}
 }
 
-// checkCutValue fails if an unknown field is the rest of a value with a raw "&", as after curl -d 'value=…?a=1&b=2'.
-// Some clients add fields of their own, so the body must also be one that no form encoder writes: an encoder escapes
-// "=" and "?" in a value, and gives each field an "=".
-func (f *form) checkCutValue(body string) {
-	var afterValue, unescaped bool
-	for body != "" {
+// checkValueEncoding fails if decoding the form would change a value that was sent without encoding, as by curl -d:
+// a "+" would become a space, and a "&" would end the value.
+//
+// Both are normal in an encoded form, and some clients add fields of their own. So the body must also be one that no
+// form encoder writes: see isUnencoded. An encoder also gives each field an "=".
+func (f *form) checkValueEncoding(body string) {
+	rawValue, rest := cutAtValue(body)
+	if strings.Contains(rawValue, "+") && isUnencoded(rawValue) {
+		f.fail(apierror.V2InvalidField, "the value is not URL-encoded, so each + in it would become a space: "+
+			"send it with curl --data-urlencode, or write each + as %2B")
+	}
+	for rest != "" && f.err == nil {
 		var field string
-		field, body, _ = strings.Cut(body, "&")
+		field, rest, _ = strings.Cut(rest, "&")
 		name, value, _, _ := httpserver.NextParameter(field) // scan has checked it
-		_, rawValue, hasEquals := strings.Cut(field, "=")
-		switch {
-		case !afterValue:
-			afterValue = name == paramNames[paramValue]
-			unescaped = strings.ContainsAny(rawValue, "=?")
-		case isStray(name, value) && (unescaped || !hasEquals):
+		ignored := isStray(name, value) || name == paramNames[paramValue]
+		if ignored && (!strings.Contains(field, "=") || isUnencoded(rawValue)) {
 			f.fail(apierror.V2InvalidField, fmt.Sprintf(`the value would be cut off at the ampersand before %.40q: `+
 				"send it with curl --data-urlencode, or write each ampersand as %%26", name))
 		}
 	}
 }
+
+// cutAtValue returns the first "value" of a form as it was sent, and the fields that follow it.
+func cutAtValue(body string) (rawValue, rest string) {
+	for body != "" {
+		var field string
+		field, body, _ = strings.Cut(body, "&")
+		rawName, rawValue, _ := strings.Cut(field, "=")
+		if name, _, _, _ := httpserver.NextParameter(rawName); name == paramNames[paramValue] {
+			return rawValue, body
+		}
+	}
+	return "", ""
+}
+
+// isUnencoded reports whether a value has a character that every form encoder escapes.
+func isUnencoded(rawValue string) bool { return strings.ContainsAny(rawValue, "=?\" \t\n\v\f\r") }
 
 // afterPlainFields returns a form from the first field on whose name is not a word.
 func afterPlainFields(body string) string {
