@@ -51,7 +51,7 @@ app 401 GET /v2/events?since=4
 app 401 GET /v2/history/app/../apple
 app 401 DELETE /v2/keys/app?recursive=true
 app 401 DELETE /v2/keys/?recursive=true
-app 401 DELETE /v2/keys/app/../?recursive=true
+app 400 DELETE /v2/keys/app/../?recursive=true
 app 401 GET /v2/keys/apple/
 app 401 POST /v2/batch {"ops":[{"op":"set","key":"/app/never","value":"1"},{"op":"delete","key":"/apple"}]}
 app 404 GET /v2/keys/app/never

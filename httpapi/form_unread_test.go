@@ -58,6 +58,11 @@ func TestUnreadInputChangesNothing(t *testing.T) {
 		{"POST", "/v2/keys/q", "value=g++\nmake", "", "become a space"},
 
 		// Another key would be changed.
+		{"DELETE", "/v2/keys/a/eve/%2E%2E?recursive=true", "", "", `segment ".."`},
+		{"DELETE", "/v2/keys/a/.?recursive=true", "", "", `segment "."`},
+		{"PUT", "/v2/keys/b/..%2Fa", "value=new", "", `segment ".."`},
+		{"POST", "/v2/keys/q/..", "value=new", "", `segment ".."`},
+		{"DELETE", "/v2/settings/../keys/a", "", "", `segment ".."`},
 		{"POST", batch, `{"ops":[{"op":"delete","key":"/a/eve/.."}]}`, apitest.AsJSON, `segment ".."`},
 		{"POST", batch, `{"ops":[{"op":"set","key":"/b"},{"op":"set","key":"a/."}]}`, apitest.AsJSON, `segment "."`},
 		{"PUT", "/v2/settings/b/eve/..?prune=true", `{"k":"v"}`, apitest.AsJSON, `segment ".."`},
@@ -144,7 +149,8 @@ func TestHarmlessInputIsIgnored(t *testing.T) {
 		{"PUT", key + "?value=a+b=", "", "", `"value":"a b="`},
 		{"PUT", key + "?raw=true", "value=a+b=&c", "", `"value":"value=a+b=`},
 		{"PUT", key, "client=a=1&flag&value=aGk=", "", `"value":"aGk="`},
-		{"PUT", "/v2/keys/b/../a", "value=new", "", `"key":"/a"`},
+		{"PUT", "/v2/keys//c//a..b/...", "value=new", "", `"key":"/c/a..b/..."`},
+		{"GET", "/v2/keys/b/../a", "", "", `"key":"/a"`},
 		{"POST", "/v2/batch", `{"ops":[{"op":"set","key":"/.../..a/.b"}]}`, apitest.AsJSON, `"key":"/.../..a/.b"`},
 		{"PUT", key, "ttl=9&consistent=true", "", `"value":""`},
 		{"PUT", key, "value=new", "Content-Encoding: UTF-8", `"value":"new"`},

@@ -57,7 +57,7 @@ func TestUsersOverTLS(t *testing.T) {
 		t.Fatal(err)
 	}
 	poll.Until(t, "a new audit log", func() bool { _, err := os.Stat(auditFile); return err == nil })
-	stranger.expect("PUT", as("root:"+canary, g.url)+"/v2/keys/x/../a?value=v", "", "201")
+	stranger.expect("PUT", as("root:"+canary, g.url)+"/v2/keys//a?value=v", "", "201")
 	stranger.expect("GET", as("root:not-"+canary, m.url)+"/v2/keys/a?wait=true", "", "401")
 	newCertClient(t, ca, rootCert).expect("GET", m.url+"/v2/keys/a?wait=true&waitIndex=4", "", `"value":"v"`)
 	root.expect("POST", m.url+"/v2/batch", `{"ops":[{"op":"delete","key":"/a"}]}`, "200")

@@ -77,6 +77,10 @@ func requestDeviations() []deviation {
 		why:   "unclean paths are served in place; etcd redirects, and clients lose method and body on the way",
 		amend: amendPath,
 	}, {
+		name: "dot-segments", where: "docs/differences.md",
+		why:   "a write whose path has . or .. as a segment is refused with 209; etcd redirects",
+		amend: amendDots,
+	}, {
 		name: "semicolons", where: "docs/internals/v2-contract.md §1.3",
 		why: "a semicolon stands for itself, in a query and in a form; in 2.3 it separates the parameters of a query, and etcd built with Go 1.17 or later answers 210",
 		amend: func(x *exchange) (amendment, bool) {
@@ -133,16 +137,29 @@ func amendPath(x *exchange) (amendment, bool) {
 	if l.status != 301 && l.status != 307 || l.header.Get("Location") == "" {
 		return amendment{}, false
 	}
-	key, ok := keyOf(x.reqs[left])
+	return withCleanPath(x, left)
+}
+
+// amendDots recognizes witan's error 209 for a write with a dot segment, and repeats it with the clean path.
+func amendDots(x *exchange) (amendment, bool) {
+	if errorCode(x.responses[right]) != 209 || !strings.Contains(string(x.responses[right].body), "has the segment") {
+		return amendment{}, false
+	}
+	return withCleanPath(x, right)
+}
+
+// withCleanPath repeats the request of one side with the clean path of its key.
+func withCleanPath(x *exchange, side int) (amendment, bool) {
+	req := x.reqs[side]
+	key, ok := keyOf(req)
 	if !ok {
 		return amendment{}, false
 	}
-	req := x.reqs[left]
 	req.target = (&url.URL{Path: keysPrefix + key}).EscapedPath()
-	if q := x.reqs[left].query(); q != "" {
+	if q := x.reqs[side].query(); q != "" {
 		req.target += "?" + q
 	}
-	return amendment{side: left, req: req}, req.target != x.reqs[left].target
+	return amendment{side: side, req: req}, req.target != x.reqs[side].target
 }
 
 // amendUnread recognizes witan's error 209 for a body that etcd ignores. It sends witan the request

@@ -50,7 +50,7 @@ func (s *Server) StaleLimit() *rest.StaleLimit { return s.staleLimit }
 // Handlers returns the handlers for the rows of route.Table that this package serves.
 func (s *Server) Handlers() route.Handlers {
 	return route.Handlers{
-		route.Keys:           s.handleKeys,
+		route.Keys:           s.withoutDots(s.handleKeys),
 		route.History + "/*": s.handleHistory,
 		"/v2/batch":          s.handleBatch,
 		"/v2/events":         s.handleEvents,
@@ -69,11 +69,12 @@ func (s *Server) Handlers() route.Handlers {
 // router resolves dots too: /v2/undo/app/.. reaches the undo of all keys.
 func (s *Server) withoutDots(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		writes := r.Method != http.MethodGet && r.Method != http.MethodHead
-		if err := v2key.CheckWrite(r.URL.Path); writes && err != nil {
-			w.Header()[reply.HeaderClusterID] = s.config.ClusterID
-			s.writeError(w, r, reply.NewV2Error(apierror.V2InvalidField, err.Error()))
-			return
+		if r.Method != http.MethodGet && r.Method != http.MethodHead {
+			if err := v2key.CheckWrite(r.URL.Path); err != nil {
+				w.Header()[reply.HeaderClusterID] = s.config.ClusterID
+				s.writeError(w, r, reply.NewV2Error(apierror.V2InvalidField, err.Error()))
+				return
+			}
 		}
 		next(w, r)
 	}

@@ -30,7 +30,7 @@ func testRangesOverPaths(t *testing.T, m apitest.TwoAPIs) {
 	}{
 		{"PUT /v2/keys/dir/a", 201}, {"PUT /v2/keys/dir/_hidden", 201}, {"POST /v2/keys/dir", 201}, {"GET /v2/keys/dir?recursive=true", 200},
 		{"DELETE /v2/keys/dir?recursive=true", 401}, {"DELETE /v2/keys/dir/?recursive=true", 401}, {"PUT /v2/keys/dir/?dir=true&ttl=1&prevExist=true", 401},
-		{"PUT /v2/keys/dir/%2e%2e/other", 401}, {"PUT /v2/keys/dir0", 401},
+		{"PUT /v2/keys/dir/%2e%2e/other", 400}, {"PUT /v2/keys/dir0", 401},
 		{"POST /v2/keys/queue", 401}, {"PUT /v2/keys/queue", 201}, {"PUT /v2/keys/queue/a", 401},
 		{"PUT /v2/keys/half/b/c", 201}, {"PUT /v2/keys/half/m", 401}, {"GET /v2/keys/half", 401}, {"DELETE /v2/keys/half/b?recursive=true", 200},
 	} {
