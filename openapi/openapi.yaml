@@ -508,8 +508,8 @@ paths:
         {"dryRun":true,"index":0,"view":"…","changes":[{"key":"/example/db/pool","action":"add","new":{"value":"9"}}]}
       description: |
         Names the keys as `witanctl load --plain` does. Objects and lists become directories, numbers and booleans become text, and `null` becomes
-        an empty value. A name can be a path such as `db/host`, so you can send back the `values` of a GET. A name that is not a clean path is
-        changed, and listed in `renamed`. Not in etcd.
+        an empty value. A name can be a path such as `db/host`, so you can send back the `values` of a GET. A name that contains `//` is
+        refused. A slash at either end of a name is dropped, and the name is listed in `renamed`. Not in etcd.
 
         A list replaces the stored items, even if it is empty and `prune` is not set. The items are the children named 0, 1, 2 and so on, with
         everything below them. Names such as `admins[0]`, with which Spring writes lists, form a list too.
@@ -5057,7 +5057,7 @@ components:
           items: { $ref: '#/components/schemas/ChangedKey' }
         renamed:
           type: array
-          description: The names that are changed because a key is a path, such as `/api/` or a URL. It is absent if there are none.
+          description: The names that are changed because a key is a path, such as `/api/`. It is absent if there are none.
           items: { $ref: '#/components/schemas/RenamedSetting' }
         spared:
           type: array

@@ -24,7 +24,7 @@ func (e Entry) IsDir() bool { return e.Each != nil }
 // IsPath reports whether the name has several parts, as in "a/b". Other names may then lead to the same directory.
 func (e Entry) IsPath() bool { return strings.Contains(e.Name, "/") }
 
-// StoredName returns the name as its key spells it. It differs from Name if cleaning the path has changed it.
+// StoredName returns the name as its key spells it. It differs from Name if that begins or ends with a slash.
 func (e Entry) StoredName() string { return e.Key[len(strings.TrimSuffix(e.Parent, "/"))+1:] }
 
 // Naming says how the names of a document become keys. The zero value gives the clean paths of v2.
@@ -52,6 +52,9 @@ func (n Naming) walk(e Entry, visit func(Entry) error) error {
 			}
 			name = strings.Repeat("0", max(n.ListDigits-len(name), 0)) + name
 			position++
+		}
+		if !n.Exact && strings.Contains(name, "//") { // a program would not find https://a under the name https:/a
+			return ErrorAt(child.Line, `the name %q in %q has "//", which a v2 key cannot have: rename it, or store the file as one value`, name, e.Key)
 		}
 		key, valid := n.join(e.Key, name)
 		if !valid {

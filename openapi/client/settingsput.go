@@ -30,7 +30,7 @@ type PutSettingsResult struct {
 	Warnings []string         `json:"warnings,omitempty"` // explanations for a person
 }
 
-// RenamedSetting is a name in a document that is not a clean path, such as a URL, and the key that it becomes.
+// RenamedSetting is a name in a document that begins or ends with a slash, and the key that it becomes.
 type RenamedSetting struct {
 	Name string `json:"name"`
 	Key  string `json:"key"`

@@ -54,6 +54,9 @@ func TestSettingsErrorsShowNoValue(t *testing.T) {
 		"a.properties|a=\\\n1\n=secret":  "line 3: not a property",
 		`a.properties|a=c:\users\secret`: "line 1: not a property",
 		"a.toml|a = 1\na = 'secret'":     "line 2: not TOML",
+		"m: {'https://a': secret}":       `"https://a" in "/m" has "//"`,
+		"a.properties|a//b=secret":       "rename it",
+		"a.toml|'a//' = 'secret'":        "rename it",
 		"A=secret":                       "--syntax",
 	} {
 		if _, err := parseCase(input); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "secret") {
@@ -64,7 +67,6 @@ func TestSettingsErrorsShowNoValue(t *testing.T) {
 
 func TestWarningsOfChangedNames(t *testing.T) {
 	for input, want := range map[string]string{
-		"m: {'https://a': 1}": `"https://a" in "/m" becomes "https:/a"`,
 		"m: {/api/: 1}":       `becomes "api"`,
 		"/a/b: 1\nc/d: 2":     "[]",
 		".env|http_proxy=a":   `"http_proxy" as HTTP_PROXY`,

@@ -31,7 +31,7 @@ type settingsDocument struct {
 	bytes   int
 }
 
-// renamedSetting is a name that is not a clean path, and the key that it has become.
+// renamedSetting is a name that begins or ends with a slash, and the key that it has become.
 type renamedSetting struct {
 	Name string `json:"name"`
 	Key  string `json:"key"`

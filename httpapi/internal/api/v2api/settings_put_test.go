@@ -94,14 +94,18 @@ func TestPutSettingsReportsChangedNames(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		s := apitest.StartSite(t, clustertest.Options{}, httpapi.Config{})
-		const document = `{"o":{"https://a.example":1,"/api/":{"on":1},"a/b":1},"/top":1,"/\"":1,"db/host":1}`
-		const renamed = `"renamed":[{"name":"https://a.example","key":"/d/o/https:/a.example"},{"name":"/api/","key":"/d/o/api"},` +
+		const document = `{"o":{"/api/":{"on":1},"a/b":1},"/top":1,"/\"":1,"db/host":1}`
+		const renamed = `"renamed":[{"name":"/api/","key":"/d/o/api"},` +
 			`{"name":"/top","key":"/d/top"},{"name":"/\"","key":"/d/\""}]`
 		for _, target := range []string{"/d?dryRun=true", "/d", "/d"} { // the last has nothing to write
 			s.Settings("PUT", target, document, 200, renamed)
 		}
 		s.Settings("PUT", "/d", document, 200, "raw=true")
 		s.Settings("PUT", "/d", `{"db/host":1}`, 200, `"changes":[]}`)
+		for _, name := range []string{"https://a.example", "//a", "a//"} {
+			s.Settings("PUT", "/d", `{"new":"https://a.example","o":{"`+name+`":1}}`, 400, "rename it, or store the file as one value")
+		}
+		s.Settings("PUT", "/d", `{"new":"https://a.example"}`, 200, `"key":"/d/new","action":"add"`)
 	})
 }
 
