@@ -10,6 +10,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/witan-kv/witan/internal/util/jsonbody"
 )
 
 // This file has the rules of the writes: what a registration or a patch makes of a stored value.
@@ -46,9 +48,9 @@ func ParseRegistration(id, body string) (value string, renewal Change, err error
 	}
 	switch text := TrimValue(body); {
 	case !utf8.ValidString(text):
-		err = errNotUTF8
+		err = errors.New("the body is not UTF-8")
 	case strings.HasPrefix(text, "{"):
-		err = json.Unmarshal([]byte(text), &renewal.fields)
+		err = jsonbody.Decode([]byte(text), &renewal.fields) // Parse is lenient, because it also reads stored values
 		maps.DeleteFunc(renewal.fields, func(name string, v json.RawMessage) bool { return name == "weight" || string(v) == "null" })
 	case text != "":
 		renewal.fields = map[string]json.RawMessage{}
@@ -64,8 +66,6 @@ func ParseRegistration(id, body string) (value string, renewal Change, err error
 	}
 	return value, renewal, err
 }
-
-var errNotUTF8 = errors.New("the body is not UTF-8")
 
 // checkBareAddress rejects a body that was hardly meant as an address. Any text can be stored as one, so
 // the mistake would otherwise show only when traffic goes there.
@@ -96,13 +96,15 @@ func checkAddress(address string) error {
 // ParsePatch reads a JSON merge patch (RFC 7396). It rejects one that fits no instance.
 func ParsePatch(body string) (Change, error) {
 	patch := Change{mergesMeta: true}
-	switch {
-	case len(body) > MaxValueBytes:
+	if len(body) > MaxValueBytes {
 		return Change{}, ErrTooLong
-	case !utf8.ValidString(body):
-		return Change{}, errNotUTF8
-	case json.Unmarshal([]byte(TrimValue(body)), &patch.fields) != nil || patch.fields == nil:
-		return Change{}, errors.New(`the body must be a JSON object with the fields to change, such as {"weight":0}`)
+	}
+	const shape = `the body must be a JSON object with the fields to change, such as {"weight":0}`
+	if err := jsonbody.Decode([]byte(TrimValue(body)), &patch.fields); err != nil {
+		return Change{}, fmt.Errorf("%s: %w", shape, err)
+	}
+	if patch.fields == nil {
+		return Change{}, errors.New(shape)
 	}
 	in, err := patch.applyTo(Instance{})
 	if err == nil {

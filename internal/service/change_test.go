@@ -33,6 +33,7 @@ func TestRegistration(t *testing.T) {
 		"10.0.0.5:99999": "valid host", "10.0.0.5:80 # web": "valid host",
 		"value=a:1": "form", "a:1&ttl=60": "form", `"a:1"`: "quotes", `'{}'`: "quotes", `["a:1"]`: "no object", "null": "no object",
 		"a:1\nb:1": "control", `{"address":"a\u0000"}`: "control", "\xff": "UTF-8", "{\"address\":\"\xff\"}": "UTF-8",
+		`{"meta":{"k":"1","k":"2"}}`: `"k" is given twice`, `{"weight":0,"weight":1}`: "twice", `{"tags":["a\ud83d"]}`: "surrogate",
 		`{"weight":256}`: "256", `{"addr":"a"}`: "unknown field", "{": "not valid JSON", strings.Repeat("a", MaxValueBytes+1): "longer",
 	} {
 		if _, _, err := ParseRegistration("id", body); !strings.Contains(fmt.Sprint(err), want) {
@@ -58,6 +59,7 @@ func TestPatch(t *testing.T) {
 	}
 	for body, want := range map[string]string{
 		"": "JSON object", "null": "JSON object", "weight=0": "JSON object", `{"wieght":null}`: "unknown field", `{"weight":-1}`: "-1",
+		`{"meta":{"k":"1","k":null}}`: `"k" is given twice`, `{"meta":{"k":"\ud83d"}}`: "surrogate", "{\"address\":\"\xff\"}": "UTF-8",
 		`{"meta":{"k":1}}`: "object of strings", `{"tags":["a b"]}`: "tag", `{"address":"a\nb"}`: "control",
 	} {
 		if _, err := ParsePatch(body); !strings.Contains(fmt.Sprint(err), want) {
@@ -68,5 +70,30 @@ func TestPatch(t *testing.T) {
 	patch, _ := ParsePatch(`{"meta":{"k":"` + half + `"}}`)
 	if _, err := patch.Apply("id", half); !strings.Contains(fmt.Sprint(err), "longer") {
 		t.Errorf("a result above the limit: %v", err)
+	}
+}
+
+func TestDownReportReplacesOnlyShownText(t *testing.T) {
+	_, outage, err := ParseDownReport("{\"reason\":\"a\\ud83d\",\"output\":\"b\xff\"}")
+	if err != nil || outage.Reason != "a\ufffd" || outage.Output != "b\ufffd" {
+		t.Errorf("got %+v, %v", outage, err)
+	}
+	for fields, want := range map[string]string{
+		`"reason":"b"`: "twice", `"meta":{"k":"1","k":"2"}`: "twice", `"meta":{"k":"\ud83d"}`: "surrogate", "\"meta\":{\"k\":\"\xff\"}": "UTF-8",
+	} {
+		registration, _, err := ParseDownReport(`{"reason":"a",` + fields + `}`)
+		if err == nil {
+			_, _, err = ParseRegistration("id", registration)
+		}
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%q: %v, want %s", fields, err, want)
+		}
+	}
+}
+
+func TestStoredValueMayRepeatAName(t *testing.T) {
+	in, err := Parse("id", `{"meta":{"k":"1","k":"2\ud83d"}}`)
+	if err != nil || in.Meta["k"] != "2\ufffd" {
+		t.Errorf("got %+v, %v", in, err)
 	}
 }

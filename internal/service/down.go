@@ -9,6 +9,8 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/witan-kv/witan/internal/util/jsonbody"
 )
 
 // This file has the format of the hidden keys in which members record down instances and drained hosts. They are
@@ -83,11 +85,15 @@ func ParseDownRecord(id, value string) (DownRecord, Instance, error) {
 // ParseDownReport reads the body with which an instance is marked as down: the JSON of a registration, with a reason
 // and maybe output. It returns the registration without those.
 func ParseDownReport(body string) (registration string, o Outage, err error) {
+	const shape = `the body must be a JSON object with a reason, such as {"reason":"HTTP status 503"}`
 	var fields map[string]json.RawMessage
-	if json.Unmarshal([]byte(body), &fields) != nil || json.Unmarshal(fields["reason"], &o.Reason) != nil || o.Reason == "" {
-		return "", o, errors.New(`the body must be a JSON object with a reason, such as {"reason":"HTTP status 503"}`)
+	if err := jsonbody.DecodeAnyText([]byte(body), &fields); err != nil { // ParseRegistration checks the text of the rest
+		return "", o, fmt.Errorf("%s: %w", shape, err)
 	}
-	if output := fields["output"]; output != nil && json.Unmarshal(output, &o.Output) != nil {
+	if jsonbody.DecodeAnyText(fields["reason"], &o.Reason) != nil || o.Reason == "" {
+		return "", o, errors.New(shape)
+	}
+	if output := fields["output"]; output != nil && jsonbody.DecodeAnyText(output, &o.Output) != nil {
 		return "", o, errors.New(`"output" must be a string`)
 	}
 	if len(o.Output) > MaxOutputBytes {

@@ -1,47 +1,34 @@
 package coordapi
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
-	"unicode/utf8"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/coord"
+	"github.com/witan-kv/witan/internal/util/jsonbody"
 )
 
 // readBatch returns the items of a body such as {"ids":[…]}, whatever its Content-Type. example shows an item.
 func readBatch[T any](c *call, field, example string) (items []T, _ error) {
-	body := bytes.TrimPrefix(httpserver.ReceivedBody(c.r), []byte("\ufeff")) // editors of Windows write a byte order mark
+	body := httpserver.ReceivedBody(c.r)
 	if limit := c.server.config.MaxBatchBytes; len(body) > limit {
 		return nil, apierror.Newf(apierror.TooLarge, "the batch is %d bytes, more than --max-batch-bytes %d allows", len(body), limit)
 	}
-	if c.bodyRead = true; !utf8.Valid(body) { // the decoder would replace the bytes
-		return nil, invalid(`the body is not UTF-8; send a binary job as "valueBase64"`)
-	}
-	dec := json.NewDecoder(bytes.NewReader(body))
-	dec.DisallowUnknownFields()
-	next := func(want json.Token) bool {
-		got, err := dec.Token()
-		return err == nil && got == want
-	}
-	valid := next(json.Delim('{')) && next(field) && next(json.Delim('['))
-	for valid && dec.More() && len(items) < coord.MaxBatch {
-		var item T
-		if err := dec.Decode(&item); err != nil {
-			if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok { // its text has Go's names
-				err = fmt.Errorf("unexpected %s", e.Value)
-			}
+	c.bodyRead = true
+	for item, err := range jsonbody.Items[T](body, field) {
+		switch {
+		case errors.Is(err, jsonbody.ErrNotList), len(items) == coord.MaxBatch:
+			return nil, invalid(fmt.Sprintf("the body must be {%q:[%s]} with from 1 to %d items; options belong in the query", field, example, coord.MaxBatch))
+		case errors.Is(err, jsonbody.ErrNotUnicode):
+			return nil, invalid(fmt.Sprintf(`%s[%d]: %v; send a binary job as "valueBase64"`, field, len(items), err))
+		case err != nil:
 			return nil, invalid(fmt.Sprintf("%s[%d] must be like %s: %.100v", field, len(items), example, err))
 		}
 		items = append(items, item)
-	}
-	if items == nil || !next(json.Delim(']')) || !next(json.Delim('}')) || len(bytes.TrimSpace(body[dec.InputOffset():])) > 0 {
-		return nil, invalid(fmt.Sprintf("the body must be {%q:[%s]} with from 1 to %d items; options belong in the query", field, example, coord.MaxBatch))
 	}
 	return items, nil
 }

@@ -314,6 +314,8 @@ func testBadJobRequests(u *usesCluster) {
 			{add + jobsOf(make([]string, 101)...), "from 1 to 100"},
 			{add + jobsOf("a") + "{}", "the body must be"},
 			{add + jobsOf("\xff"), "valueBase64"},
+			{add + ` {"jobs":[{"value":"a\ud83d"}]}`, "surrogate"},
+			{add + ` {"jobs":[{"value":"a","Value":"b"}]}`, "given twice"},
 			{add + ` {"jobs":[{"value":"a"}],"delay":5}`, "in the query"},
 			{add + ` {"jobs":[{"value":"a","delay":5}]}`, "unknown field"},
 			{add + ` {"jobs":[{"value":{}}]}`, "unexpected object"},

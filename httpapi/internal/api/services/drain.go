@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -20,6 +19,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/transport/clientconn"
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/service"
+	"github.com/witan-kv/witan/internal/util/jsonbody"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -84,10 +84,8 @@ func (c *drainCall) parse(r *http.Request) error {
 	case len(body) > 0 && r.Method == http.MethodDelete:
 		return errors.New("this request takes no body")
 	case len(body) > 0:
-		decoder := json.NewDecoder(bytes.NewReader(body))
-		decoder.DisallowUnknownFields()
-		if decoder.Decode(&c.DrainRequest) != nil || decoder.InputOffset() != int64(len(body)) {
-			return errors.New(`the body must be a JSON object such as {"reason":"new disk","force":false}`)
+		if err := jsonbody.DecodeAnyText(body, &c.DrainRequest); err != nil {
+			return fmt.Errorf(`the body must be a JSON object such as {"reason":"new disk","force":false}: %w`, err)
 		}
 	}
 	return cmp.Or(service.CheckHost(c.host), service.CheckReason(c.Reason))

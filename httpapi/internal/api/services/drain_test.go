@@ -85,7 +85,8 @@ func (x instanceRoutes) drainRefusals() {
 		x.t.Errorf("the drains are %v", l.Drains)
 	}
 	x.request("PUT /v2/drains/b", "", 200, "") // it takes nothing away
-	x.request("PUT /v2/drains/c", `{"force":true}`, 200, "")
+	x.request("PUT /v2/drains/c", `{"force":false,"Force":true}`, 400, "given twice")
+	x.request("PUT /v2/drains/c", `{"Force":true,"reason":"a\ud83d"}`, 200, "a\ufffd")
 	x.request("PUT /v2/drains/fd00::1", `{"force":true}`, 200, "")
 
 	space := apitest.AwaitV3(x.t, x.member.Node)

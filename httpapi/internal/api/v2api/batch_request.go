@@ -1,17 +1,14 @@
 package v2api
 
 import (
-	"bytes"
-	"encoding/json"
 	"errors"
-	"io"
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/internal/apierror"
+	"github.com/witan-kv/witan/internal/util/jsonbody"
 	"github.com/witan-kv/witan/internal/v2key"
 	"github.com/witan-kv/witan/store"
 )
@@ -53,25 +50,14 @@ var batchOps = map[string]struct {
 // body are base64-encoded. Operations are decoded one by one, so decoding stops at
 // store.MaxBatchOps.
 func parseBatch(body []byte, base64 bool, now time.Time) (store.Command, *reply.V2Error) {
-	const shape = `the body must be JSON of the form {"ops":[{"op":"set","key":"/a","value":"1"}]}`
 	c := store.Command{Op: store.OpBatch, Time: now.UnixMilli()}
-	if !utf8.Valid(body) { // the decoder would replace such bytes
-		return c, reply.V2Errorf(apierror.V2InvalidField, `the body is not UTF-8; send binary values with "encoding":"base64"`)
-	}
-	body = bytes.TrimPrefix(body, []byte("\ufeff")) // editors on Windows save JSON with a byte order mark
-	in := json.NewDecoder(bytes.NewReader(body))
-	in.DisallowUnknownFields()
-	if !readTokens(in, json.Delim('{'), "ops", json.Delim('[')) || !in.More() {
-		return c, reply.V2Errorf(apierror.V2InvalidField, shape)
-	}
-	for i := 0; in.More(); i++ {
-		var op batchOp
-		start := in.InputOffset()
-		if err := in.Decode(&op); err != nil {
-			return c, explainBatchJSON(err).AtOp(i)
+	for op, err := range jsonbody.Items[batchOp](body, "ops") {
+		i := len(c.Batch)
+		if errors.Is(err, jsonbody.ErrNotList) {
+			return c, reply.V2Errorf(apierror.V2InvalidField, `the body must be JSON of the form {"ops":[{"op":"set","key":"/a","value":"1"}]}`)
 		}
-		if rejected := checkLossless(body[start:in.InputOffset()]); rejected != nil {
-			return c, rejected.AtOp(i)
+		if err != nil {
+			return c, explainBatchJSON(err).AtOp(i)
 		}
 		cmd, rejected := op.command(base64, now)
 		if rejected != nil {
@@ -85,30 +71,18 @@ func parseBatch(body []byte, base64 bool, now time.Time) (store.Command, *reply.
 			return c, reply.V2Errorf(apierror.V2InvalidField, "a batch has at most %d operations; split it", store.MaxBatchOps)
 		}
 	}
-	closed := readTokens(in, json.Delim(']'), json.Delim('}'))
-	if _, err := in.Token(); !closed || !errors.Is(err, io.EOF) {
-		return c, reply.V2Errorf(apierror.V2InvalidField, shape)
-	}
 	return c, nil
-}
-
-// readTokens reports whether the given tokens come next.
-func readTokens(in *json.Decoder, tokens ...json.Token) bool {
-	for _, want := range tokens {
-		if got, err := in.Token(); err != nil || got != want {
-			return false
-		}
-	}
-	return true
 }
 
 // explainBatchJSON turns the JSON error of an operation into a v2 error, with the code
 // that v2 uses for the field.
 func explainBatchJSON(err error) *reply.V2Error {
-	var wrong *json.UnmarshalTypeError
+	wrong, mistyped := errors.AsType[*jsonbody.TypeError](err)
 	switch {
-	case !errors.As(err, &wrong):
-		return reply.V2Errorf(apierror.V2InvalidField, "the operation cannot be read: %.200s", strings.TrimPrefix(err.Error(), "json: "))
+	case errors.Is(err, jsonbody.ErrNotUnicode):
+		return reply.V2Errorf(apierror.V2InvalidField, `%v; send binary values with "encoding":"base64"`, err)
+	case !mistyped:
+		return reply.V2Errorf(apierror.V2InvalidField, "the operation cannot be read: %.200v", err)
 	case wrong.Field == "":
 		return reply.V2Errorf(apierror.V2InvalidField, "an operation must be a JSON object")
 	case wrong.Field == "ttl":
@@ -118,7 +92,7 @@ func explainBatchJSON(err error) *reply.V2Error {
 	case wrong.Field == "prevIndex":
 		return reply.V2Errorf(apierror.V2IndexNaN, `"prevIndex" must be a whole number`)
 	}
-	return reply.V2Errorf(apierror.V2InvalidField, "%q must be a %s", wrong.Field, wrong.Type)
+	return reply.V2Errorf(apierror.V2InvalidField, "%q must be a %s", wrong.Field, wrong.Want)
 }
 
 // command validates the operation and converts it to a store command.
