@@ -77,10 +77,6 @@ func requestDeviations() []deviation {
 		why:   "unclean paths are served in place; etcd redirects, and clients lose method and body on the way",
 		amend: amendPath,
 	}, {
-		name: "dot-segments", where: "docs/differences.md",
-		why:   "a write whose path has . or .. as a segment is refused with 209; etcd redirects",
-		amend: amendDots,
-	}, {
 		name: "semicolons", where: "docs/internals/v2-contract.md §1.3",
 		why: "a semicolon stands for itself, in a query and in a form; in 2.3 it separates the parameters of a query, and etcd built with Go 1.17 or later answers 210",
 		amend: func(x *exchange) (amendment, bool) {
@@ -101,6 +97,10 @@ func requestDeviations() []deviation {
 		name: "unencoded-value", where: "docs/internals/v2-contract.md §1.3",
 		why:   "a value that was evidently not encoded is refused if a + or an & would change it; etcd stores the changed value",
 		amend: amendUnencoded,
+	}, {
+		name: "dot-segments", where: "docs/differences.md",
+		why:   "a write whose path has . or .. as a segment is refused with 209; etcd redirects",
+		amend: amendDots,
 	}, {
 		name: "connect", where: "docs/internals/v2-contract.md §8.1",
 		why: "the connection ends after a refused CONNECT, since the bytes behind it may be meant for the tunnel; etcd reads them as a request",
