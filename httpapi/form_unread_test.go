@@ -73,6 +73,8 @@ func TestUnreadInputChangesNothing(t *testing.T) {
 		{"POST", "/v2/forget/a/b/..", "", "", `segment ".."`},
 		{"DELETE", "/v2/services/web/..", "", "", ".."},
 		{"DELETE", "/v2/queues/..", "", "", ".."},
+		{"DELETE", "/v2/auth/users/..%2Fenable", "", "", "has the segment"},
+		{"DELETE", "/v2/auth/roles/../../members/1", "", "", "has the segment"},
 
 		// A condition or a TTL would be lost.
 		{"DELETE", key, "prev%56alue=other", "", `send "prevValue"`},

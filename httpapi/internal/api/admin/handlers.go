@@ -1,11 +1,15 @@
 package admin
 
 import (
+	"net/http"
+
 	"github.com/go-playground/validator/v10"
 
 	"github.com/witan-kv/witan/cluster/v3auth"
 	"github.com/witan-kv/witan/httpapi/internal/api/apidocs"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/internal/v2key"
 )
 
 // New returns a Server for b. It warns if auth is enabled but open to everybody.
@@ -53,8 +57,24 @@ func (s *Server) Handlers() route.Handlers {
 
 		"/openapi-app.json": handleAppDocument,
 	}
+	for pattern, h := range all {
+		all[pattern] = withoutDots(h)
+	}
 	if s.config.Pprof {
 		all["/debug/pprof/*"] = handleProfile
 	}
 	return all
+}
+
+// withoutDots rejects a write whose path has a dot segment. The router resolves those, so deleting the user
+// "../enable" would disable authentication.
+func withoutDots(next http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		writes := r.Method != http.MethodGet && r.Method != http.MethodHead
+		if writes && v2key.CheckWrite(r.URL.Path) != nil {
+			reply.Message(w, http.StatusBadRequest, `the path has the segment "." or "..", so the request would change something else; name that directly`)
+			return
+		}
+		next(w, r)
+	}
 }
