@@ -15,6 +15,9 @@ const (
 	dueBytesPerBatch = 64 << 10
 )
 
+// nextIDName is the key in Dir/delayed whose writes give delayed jobs their ids.
+const nextIDName = "_id"
+
 // delayed is what the name of a key in Dir/delayed says. Names sort by the time at which they are due,
 // so a worker reads only the first. That time is compared with the wall clock of whoever looks.
 //
@@ -41,7 +44,7 @@ func parseDelayed(n Node) (d delayed, ok bool) {
 
 // pushDelayed takes each job's id from a write of its own. So it is unique, and ranks the job by the time of Push.
 func (q Queue) pushDelayed(ctx context.Context, values []string, delay time.Duration) ([]string, error) {
-	nextID := Op{Kind: Set, Key: q.key(delayedDir, "_id")}
+	nextID := Op{Kind: Set, Key: q.key(delayedDir, nextIDName)}
 	nodes, _, err := q.do(ctx, slices.Repeat([]Op{nextID}, len(values))...)
 	if err != nil {
 		return nil, err

@@ -13,7 +13,7 @@
 //	queue.go and the rest  jobs: push, depth, pick, priority, claim, resume, finish, batch,
 //	                       delay, move, cancel, inspect, lookup, count
 //	topic.go, feed.go      publishing and reading; subscriber.go stores positions
-//	numbered.go            jobs and messages that were restored or copied
+//	numbered.go, copies.go jobs and messages that were restored or copied
 //	layout.go              which keys a rollback or an undo leaves alone
 //	names.go, fulldisk.go  what members must know of these keys to remove unused names, and on a full disk
 package coord

@@ -8,6 +8,9 @@ import (
 	"github.com/witan-kv/witan/internal/contender"
 )
 
+// skipName is a key that earlier releases wrote to use up indexes.
+const skipName = "_skip"
+
 // Applications also keep settings below the Collections, such as /topics/orders/partitions. A rollback or an undo
 // must restore those, and leave alone the keys that these rules use. The console has a copy of the part for queues and
 // topics, in views/past/layout.js.

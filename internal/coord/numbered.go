@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"path"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -12,13 +11,7 @@ import (
 // The ids of jobs and messages are indexes. This file is for keys that were written again, as by a restore: their
 // ids are then not the indexes of their creation, and may be of another cluster.
 
-const (
-	idDigits = 20
-	// maxSkip is the most indexes that one batch of skipIDs uses up.
-	maxSkip = 256
-	// skipName is the key that skipIDs writes.
-	skipName = "_skip"
-)
+const idDigits = 20
 
 // ParseID is the inverse of ID.
 func ParseID(name string) (index uint64, ok bool) {
@@ -91,7 +84,7 @@ func ParseNumbered(key string) (k Numbered, ok bool) {
 		return Numbered{Dir: path.Dir(k.Dir), Part: PartPosition}, true
 	case name == headName:
 		return Numbered{Dir: parent, Part: PartHead}, true
-	case kind == "_links":
+	case kind == linksDir:
 		k.Part = PartLink
 	default:
 		k.Dir, k.Part = parent, PartMessage
@@ -102,14 +95,4 @@ func ParseNumbered(key string) (k Numbered, ok bool) {
 	}
 	k.ID, ok = ParseID(id)
 	return k, ok && !strings.Contains(k.Dir, "/_")
-}
-
-// skipIDs uses up n indexes, after an Append to dir has found its name taken by a copied key. The failure
-// has used up none, so the Append would fail until somebody else writes.
-func (s Store) skipIDs(ctx context.Context, dir string, n int) error {
-	ops := []Op{{Kind: Set, Key: child(dir, skipName), TTL: RecordTTL}}
-	if s.inMember() { // a client may talk to etcd, which has no batches
-		ops = slices.Repeat(ops, n)
-	}
-	return s.Write(ctx, ops...)
 }

@@ -21,6 +21,7 @@ func (q Queue) Push(ctx context.Context, delay time.Duration, values ...string) 
 	if err := checkBatch(len(values)); err != nil {
 		return nil, err
 	}
+	ctx = WithPush(ctx)
 	if delay > 0 {
 		return q.pushDelayed(ctx, values, delay)
 	}
@@ -39,15 +40,9 @@ func (q Queue) PushDir(delay time.Duration) string {
 	return q.dir(jobsDir)
 }
 
-// appendAll is doOnce for Appends to one directory, and returns the names of the keys. It passes over names that are taken.
+// appendAll is doOnce for Appends to one directory, and returns the names of the keys.
 func (s Store) appendAll(ctx context.Context, dir string, o Once, ops ...Op) ([]string, error) {
 	nodes, earlier, err := s.doOnce(ctx, dir, o, "", ops...)
-	for n := 1; s.cause(err).Reason == Exists; n = min(2*n, maxSkip) {
-		if err := s.skipIDs(ctx, ops[0].Key, n); err != nil {
-			return nil, err
-		}
-		nodes, earlier, err = s.doOnce(ctx, dir, o, "", ops...)
-	}
 	if err != nil {
 		return nil, err
 	}

@@ -29,6 +29,9 @@ const (
 
 	// headName is the key at the head of the chain.
 	headName = "_last"
+
+	// linksDir is the directory of the links of the chain.
+	linksDir = "_links"
 )
 
 // errOutrun says that another publisher has extended the chain first.
@@ -119,7 +122,7 @@ func (t Topic) extend(ctx context.Context, l link, value string) (string, error)
 	id, err := Retry(ctx, t.Store, func() (string, error) {
 		nodes, earlier, err := t.doOnce(ctx, t.Dir, t.Once, "", head,
 			Op{Kind: Append, Key: t.Dir, Value: value, TTL: t.Keep},
-			Op{Kind: Append, Key: child(t.Dir, "_links"), Value: fmt.Sprint(l.previous, " ", l.nonce), TTL: t.Keep + linkMargin})
+			Op{Kind: Append, Key: child(t.Dir, linksDir), Value: fmt.Sprint(l.previous, " ", l.nonce), TTL: t.Keep + linkMargin})
 		switch {
 		case earlier != nil:
 			return ID(earlier.middle()), nil
@@ -133,8 +136,8 @@ func (t Topic) extend(ctx context.Context, l link, value string) (string, error)
 	switch outrun := t.cause(err).conflict(); {
 	case err == nil:
 		return id, nil
-	case outrun && unknown == nil && !t.inMember() && t.cause(err).Op > 0: // a member goes on with appendOnce
-		return "", cmp.Or(t.skipIDs(ctx, t.Dir, 1), errOutrun)
+	case outrun && unknown == nil && !t.inMember() && t.cause(err).Op > 0: // a copy has the id, so a retry would fail again
+		return "", err
 	case outrun && unknown == nil:
 		return "", errOutrun
 	case outrun:
@@ -192,7 +195,7 @@ type link struct {
 
 // links yields the links after an index, oldest first.
 func (t Topic) links(ctx context.Context, after uint64) iter.Seq2[link, error] {
-	dir := child(t.Dir, "_links")
+	dir := child(t.Dir, linksDir)
 	return func(yield func(link, error) bool) {
 		for n, err := range t.Children(ctx, dir, Read{After: ID(after), Limit: TopicPage, Stale: true}) {
 			if err != nil {

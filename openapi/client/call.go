@@ -11,6 +11,8 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+
+	"github.com/witan-kv/witan/internal/coord"
 )
 
 // Call sends in as JSON to target, an escaped path with an optional query, and
@@ -37,6 +39,9 @@ func (c *Client) Call(ctx context.Context, method, target string, in, out any) e
 // exchange sends a request, decodes the response into out and returns its
 // headers. A read whose response breaks off goes to the next endpoint.
 func (c *Client) exchange(req *http.Request, out any) (http.Header, error) {
+	if coord.IsPush(req.Context()) {
+		req.Header.Set(coord.HeaderPush, "true")
+	}
 	for left := len(c.endpointURLs()) - 1; ; left-- {
 		resp, endpoint, err := c.failOver(req) //nolint:bodyclose // readResponse closes it
 		if err != nil {

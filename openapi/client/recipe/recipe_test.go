@@ -22,6 +22,7 @@ func TestRecipes(t *testing.T) {
 	testRecipes(t, endpoint)
 	t.Run("guard", func(t *testing.T) { testGuard(newFixture(t, endpoint)) })
 	t.Run("tries", func(t *testing.T) { testTries(t, endpoint) })
+	t.Run("copies", func(t *testing.T) { testIDsAboveIndex(newFixture(t, endpoint)) })
 	t.Run("costs", func(t *testing.T) { testCosts(t, endpoint) })
 }
 

@@ -26,6 +26,11 @@ var usersInForce = decision{
 	"`/v2/auth` acts on the users in force",
 }
 
+var idsAboveIndex = decision{
+	"0.12.0 added a job or a message before a copied one whose ID was above the cluster's index.",
+	"has an ID above the cluster's index",
+}
+
 // differences is the whole list. A row that no longer applies fails the test of its file.
 var differences = []difference{
 	{"b35bae42", "keyed.txt", 10, ` GET /v2/auth/enable: 200 {"enabled":true}`, usersInForce},
@@ -33,6 +38,10 @@ var differences = []difference{
 		`{"user":"root","roles":[{"role":"root","permissions":{"kv":{"read":["/*"],"write":["/*"]}}}]}]}`, usersInForce},
 	{"b35bae42", "keyed.txt", 12, `root GET /v2/auth/roles: 200 {"roles":[{"role":"app","permissions":{"kv":{"read":["app/*"],"write":["app/*"]}}},` +
 		`{"role":"root","permissions":{"kv":{"read":["/*"],"write":["/*"]}}}]}`, usersInForce},
+	{"321c98b8", "testdata/restore.txtar", 7, "unexpected command failure", idsAboveIndex},
+	{"321c98b8", "testdata/restore.txtar", 8, "no match for", idsAboveIndex},
+	{"321c98b8", "testdata/restore.txtar", 10, "unexpected command failure", idsAboveIndex},
+	{"321c98b8", "testdata/restore.txtar", 11, "no match for", idsAboveIndex},
 }
 
 func TestDifferencesAreExplained(t *testing.T) {

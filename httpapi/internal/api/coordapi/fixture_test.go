@@ -28,7 +28,8 @@ func TestUses(t *testing.T) {
 	t.Parallel()
 	onUses(t, testLock, testSemaphore, testLeavingWaiters, testElection, testBarrier, testQueue, testFailedJobs, testWaitingWorkers,
 		testUnusedClaims, testRecalledClaims,
-		testTopic, testSubscribers, testCopiedIDs, testTopicStream, testUseLists, testBinaryValues, testBadInput, testOddNames, testRepeatedPosts, testRepeatedWaits)
+		testTopic, testSubscribers, testCopiedIDs, testIDsAboveIndex,
+		testTopicStream, testUseLists, testBinaryValues, testBadInput, testOddNames, testRepeatedPosts, testRepeatedWaits)
 }
 
 // usesHistory is the number of events that the cluster of onUses keeps.

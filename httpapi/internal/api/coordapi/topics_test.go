@@ -1,6 +1,7 @@
 package coordapi_test
 
 import (
+	"fmt"
 	"strings"
 	"time"
 
@@ -112,7 +113,7 @@ func testStreamAfterBurst(u *usesCluster) {
 	expectSame(u.T, "the seconds until the last message", int(time.Since(began).Seconds()), 0)
 }
 
-// testCopiedIDs writes messages and jobs under their ids, as a restore or a mirror does.
+// testCopiedIDs writes messages under their ids, as a restore or a mirror does.
 func testCopiedIDs(u *usesCluster) {
 	set := func(key, value string) string { return `{"op":"set","key":"` + key + `","value":"` + value + `"}` }
 	write := func(n int, op string) { u.m0.with(apitest.AsJSON).expect(batchOf(n, op), 200) }
@@ -125,16 +126,35 @@ func testCopiedIDs(u *usesCluster) {
 		u.m1.expectMessages(topic+"/messages?after="+ids[0], "restored new", `"missed":0`)
 		u.m1.expectMessages(topic+"/messages", "restored new", `"missed":0`)
 	}
+}
 
-	push := func() uint64 {
-		id, _ := coord.ParseID(u.m0.expect("POST /v2/queues/copied/jobs new", 201).ID)
-		return id
+// testIDsAboveIndex copies one key with a high id into each queue or topic, and tries each way to add to it.
+func testIDsAboveIndex(u *usesCluster) {
+	const cure = "load --renumber"
+	high, asJSON := coord.ID(1<<50), u.m1.with(apitest.AsJSON)
+	for i, key := range []string{"jobs/" + high, "failed/" + high + "-7", "delayed/" + coord.DelayedName(time.Now().Add(time.Hour), 0, high)} {
+		dir := fmt.Sprint("/queues/ahead", i)
+		u.m1.expect("POST /v2"+dir+"/jobs before", 201)
+		u.m1.expect("PUT /v2/keys"+dir+"/"+key+"?value=copy", 201)
+		u.expectNoChange(func() {
+			for _, query := range []string{"", "?delay=1h", "?maxDepth=9"} {
+				u.m1.expect("POST /v2"+dir+"/jobs"+query+" new", 400, cure)
+				u.m1.keyed("k").expect("POST /v2"+dir+"/batch/jobs"+query+` {"jobs":[{"value":"a"},{"value":"b"}]}`, 400, cure)
+			}
+			u.m1.expect("POST /v2/keys"+dir+"/jobs?value=new", 400, cure)
+			asJSON.expect(batchOf(2, `{"op":"createInOrder","key":"`+dir+`/jobs"}`), 400, cure)
+		})
+		u.m1.expect("PUT /v2/keys"+dir+"/delayed/_id?value=", 201) // the copy goes on
+		u.m1.expect("DELETE /v2/keys"+dir+"/"+key, 200)
+		u.m1.expect("PUT /v2/keys"+dir+"/jobs/named?value=job", 201)
+		u.m2.expect("POST /v2"+dir+"/jobs after", 201)
 	}
-	const copies = 5
-	first, last := push(), push()
-	for i := range uint64(copies) {
-		write(1, set("/queues/copied/jobs/"+coord.ID(last+(copies+1+i)*(last-first)), "old"))
-	}
-	push()
-	u.m0.expectJobs("copied", copies+3, 0, 0, 0)
+
+	u.publish("ahead", "before")
+	u.m1.expect("PUT /v2/keys/topics/ahead/"+high+"?value=copy", 201)
+	u.m1.expect("POST /v2/topics/ahead/messages new", 400, cure)
+	u.m1.expect("POST /v2/keys/topics/ahead?value=new", 400, cure)
+
+	u.m1.expect("PUT /v2/keys/app/jobs/"+high+"?value=copy", 201)
+	u.m1.expect("POST /v2/keys/app/jobs?value=new", 201) // as in etcd
 }

@@ -44,7 +44,7 @@ func (s *Server) serveBatch(w http.ResponseWriter, r *http.Request) error {
 			return err
 		}
 	}
-	result, err := s.backend.Do(r.Context(), cmd, seen)
+	result, err := s.backend.Do(writeContext(r), cmd, seen)
 	if err != nil {
 		return err
 	}

@@ -18,7 +18,7 @@ import (
 // New returns a Server for the keys of b.
 func New(b Backend, c Config) *Server {
 	s := &Server{
-		backend:     &authBackend{Backend: traced(limitKeys(b, &c), &c), guard: c.Guard},
+		backend:     &authBackend{Backend: traced(limitKeys(keepOrder(b), &c), &c), guard: c.Guard},
 		config:      c,
 		encodeSlots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 	}

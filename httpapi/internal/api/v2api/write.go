@@ -25,7 +25,7 @@ func (s *Server) write(w http.ResponseWriter, r *http.Request, key store.Key, p 
 	cmd := p.command(r.Method, key, now)
 	cmd.Time = now.UnixMilli()
 	defer clientconn.CancelOnDisconnect(r)()
-	result, err := s.backend.Do(r.Context(), cmd, p.seen)
+	result, err := s.backend.Do(writeContext(r), cmd, p.seen)
 	if err != nil {
 		result, err = s.removeDownService(r.Context(), cmd, p.seen, err)
 	}
