@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/cluster/v2auth"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
+	"github.com/witan-kv/witan/internal/v2key"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -199,6 +200,7 @@ func trickyPath() *rapid.Generator[string] {
 
 // However a key is spelled, authorization, the choice of the group and the store
 // agree on it: a write is allowed exactly if its cleaned key, with its trailing slash, is; and it lands there.
+// A write with a dot segment is refused.
 func TestPathTricks(t *testing.T) {
 	apitest.OnGroups(t, func(t *testing.T, b httpapi.Backend, _ string) {
 		apitest.SetKey(t, b, "/secret", "SECRET")
@@ -220,7 +222,12 @@ func TestPathTricks(t *testing.T) {
 			if a.Tree != nil {
 				a.Tree.Close()
 			}
-			if stored := err == nil && a.Event.Node.Value == value; inside == (w.Code == 401) || stored != (w.Code < 300) {
+			stored := err == nil && a.Event.Node.Value == value
+			rightStatus := inside != (w.Code == 401)
+			if v2key.CheckWrite(prefix+decoded) != nil {
+				rightStatus = w.Code == 400
+			}
+			if !rightStatus || stored != (w.Code < 300) {
 				rt.Fatalf("PUT of %q: %d %s, stored: %v", key, w.Code, w.Body, stored)
 			}
 			for _, route := range []string{prefix, "/v2/events?since=4&prefix=", "/v2/search?q=E&prefix="} {

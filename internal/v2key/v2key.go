@@ -9,7 +9,9 @@ import (
 // CheckWrite rejects a key to write or delete if it has "." or ".." as a segment. v2 resolves those as a file system
 // does, so a program that deletes /users/NAME would delete /users, or everything, for a name that it has not checked.
 func CheckWrite(key string) error {
-	for segment := range strings.SplitSeq(key, "/") {
+	for rest := key; rest != ""; {
+		var segment string
+		segment, rest, _ = strings.Cut(rest, "/")
 		if segment == "." || segment == ".." {
 			return fmt.Errorf("%.200q has the segment %q, so it would change another key; name that key directly", key, segment)
 		}
