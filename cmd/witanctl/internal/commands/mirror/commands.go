@@ -63,8 +63,9 @@ Without --follow, exit status 0 means only that the copy is complete. A script
 that switches clients should therefore use --follow --until-quiet.
 
 To switch, stop all clients that write, wait for "Safe to switch", stop this
-command, and start the clients against the destination. After that message, a
-full copy that would change the destination needs --overwrite. See docs/migrate.md.`,
+command, and start the clients against the destination. After that message,
+migrate copies no expiry, and fails rather than change a key that a client of the
+destination has changed. A full copy then needs --overwrite. See docs/migrate.md.`,
 		Example: `  witanctl migrate --from http://etcd:2379 --to http://witan:2379 --follow --state-file migrate.json
   witanctl migrate --api 3 --from http://etcd:2379 --to http://witan:2379 --follow --state-file migrate-v3.json
   witanctl migrate --to-api 3 --from http://witan:2379 --to http://witan:2379 /app`,

@@ -26,6 +26,7 @@ type comparison struct {
 	diffs       []difference // the first of them
 	directories []change     // those that are missing, if they do not count as differences
 	altered     tally        // values that etcd has, but cannot return in v2; likewise
+	lingering   tally        // copies that are left to expire; likewise
 }
 
 func (c *copier) addDifference(result *comparison, d difference) {
@@ -49,6 +50,8 @@ func (c *copier) compare(ctx context.Context, forSwitch bool) (result comparison
 			case p.kind == "", forSwitch && p.kind == diffTTL && p.want.expires():
 			case forSwitch && p.kind == diffMissing && p.want.dir:
 				result.directories = append(result.directories, p.changes...)
+			case forSwitch && c.isLeftToExpire(p):
+				result.lingering.add(c.to.absolute(p.key))
 			case forSwitch && p.kind == diffValue && c.isAltered(p):
 				result.altered.add(c.to.absolute(p.key))
 			default:

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -82,6 +83,17 @@ type ends interface {
 	apply(ctx context.Context, events []event) error
 	// poll copies changes that make no event. It is called at every tick.
 	poll(ctx context.Context) error
+
+	// The remaining methods are for switched.go.
+
+	// markExpiries decides which removals are left to the destination, and sets their field expired.
+	markExpiries(ctx context.Context, events []event) error
+	// lookUpDestination returns nil for a missing key.
+	lookUpDestination(ctx context.Context, key string) (*node, error)
+	// listDestination returns a directory and all below it.
+	listDestination(ctx context.Context, dir string) (tree, error)
+	// isRenewed reports whether a client keeps a copy alive that was left to expire, and whose index is unchanged.
+	isRenewed(ctx context.Context, got *node) (bool, error)
 }
 
 // copier is one run of a command, with any API on either side. Other goroutines than the one that
@@ -110,6 +122,9 @@ type copier struct {
 	safe     bool     // the switch was reported safe, and the source has not changed since
 	reported *verdict // the last, unless the sides have differed since
 	warned   sync.Map
+
+	guarded atomic.Bool // the rules of switched.go apply; any goroutine may read it
+	own     ownership
 
 	checkTook time.Duration // the last checkSwitch
 	ending    bool          // a signal has come after a safe verdict
@@ -221,7 +236,7 @@ func (c *copier) checkFirstCopy(ctx context.Context, s snapshot) error {
 // lacks counts too, because a client may have deleted it.
 func (c *copier) checkAfterSwitch(s snapshot) error {
 	if c.overwrite {
-		c.state.MayHaveSwitched = false // the destination belongs to the copy again
+		c.setSwitched(false) // the destination belongs to the copy again
 	}
 	if !c.state.MayHaveSwitched {
 		return nil

@@ -19,6 +19,7 @@
 // write v3's keys in pages.
 //
 // migrate adds a verdict: what a switch would lose or change. A survey finds the part of it that lies outside the copy.
+// After a safe verdict, it protects the writes of clients that have switched (switched.go).
 //
 // Keys are relative to the prefix of their side, unless a comment says otherwise. In a tree, "/" is the prefix itself.
 package mirror

@@ -27,6 +27,9 @@ type event struct {
 func (e event) size() (n int) {
 	for _, c := range e.changes {
 		n += changeBytes + c.size()
+		if c.prev != nil {
+			n += changeBytes + len(c.prev.value)
+		}
 	}
 	return n
 }

@@ -111,6 +111,9 @@ func (c *copier) startFollowing(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	if resume && c.guarded.Load() {
+		f.feed.awaitBacklog(ctx)
+	}
 	return f.followFeed(ctx)
 }
 
@@ -158,11 +161,25 @@ func (f *follower) apply(ctx context.Context, events []event) error {
 			return err
 		}
 	}
-	if err := f.ends.apply(ctx, events); err != nil {
+	apply := f.applyGuarded
+	if !f.guarded.Load() {
+		apply = f.applyAll
+	}
+	if err := apply(ctx, events); err != nil {
 		return err
 	}
 	f.applied, f.changed = f.applied+len(events), time.Now()
 	return nil
+}
+
+// applyAll copies expiries like any other change.
+func (f *follower) applyAll(ctx context.Context, events []event) error {
+	for _, e := range events {
+		for i := range e.changes {
+			e.changes[i].expired = false
+		}
+	}
+	return f.ends.apply(ctx, events)
 }
 
 func (f *follower) onTick(ctx context.Context) error {

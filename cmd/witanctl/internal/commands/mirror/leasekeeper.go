@@ -29,7 +29,8 @@ func (l *leases) keep(ctx context.Context) {
 	l.keeper.Go(func() {
 		for ctxtime.Sleep(ctx, tick) {
 			if now := time.Now(); len(l.matching(func(e lease) bool { return e.due.Before(now) })) > 0 {
-				l.note(l.renew(ctx, l.matching(func(e lease) bool { return e.due.Before(now.Add(renewAhead)) })))
+				due := l.matching(func(e lease) bool { return e.due.Before(now.Add(renewAhead)) })
+				l.note(l.renewOrPostpone(ctx, due, l.copier.guarded.Load()))
 			}
 		}
 	})
@@ -103,6 +104,10 @@ func (l *leases) copyOrWarn(ctx context.Context, id int64) error {
 
 // renew gives the leases that live at the source their full TTL at the destination, and ends the others.
 func (l *leases) renew(ctx context.Context, ids []int64) error {
+	return l.renewOrPostpone(ctx, ids, false)
+}
+
+func (l *leases) renewOrPostpone(ctx context.Context, ids []int64, mayPostpone bool) error {
 	var mu sync.Mutex
 	var living []int64
 	ttls := map[int64]int64{}
@@ -116,10 +121,14 @@ func (l *leases) renew(ctx context.Context, ids []int64) error {
 		switch {
 		case err != nil:
 			return err
+		case source.GrantedTTL == 0 && l.copier.guarded.Load():
+			return l.leave(ctx, id)
 		case source.GrantedTTL == 0:
 			return l.end(ctx, id)
 		case source.GrantedTTL != entry.ttl:
 			return l.copyOrWarn(ctx, id)
+		case mayPostpone && l.postpone(id, entry, source.TTL):
+			return nil
 		}
 		mu.Lock()
 		defer mu.Unlock()

@@ -38,6 +38,7 @@ var errTaken = errors.New("its id is taken at the destination")
 type leases struct {
 	copier   *copier
 	from, to *v3side
+	began    time.Time // of this run; an earlier run may have renewed leases until then
 
 	// lost says that a lease has ended at the destination only, and may have taken keys along.
 	lost atomic.Bool
@@ -55,6 +56,10 @@ type lease struct {
 	ttl   int64     // as granted by the source; 0 if it has ended there
 	due   time.Time // of the next renewal or look
 	taken bool      // the destination's lease with this id is not a copy
+
+	// These outlast set.
+	renewedAt time.Time // when this run last gave the copy its full TTL
+	granted   bool      // this run has granted the copy
 }
 
 func (l *leases) get(id int64) (lease, bool) {
@@ -67,6 +72,9 @@ func (l *leases) get(id int64) (lease, bool) {
 func (l *leases) set(id int64, entry lease) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	before := l.known[id]
+	entry.renewedAt = cmp.Or(entry.renewedAt, before.renewedAt)
+	entry.granted = entry.granted || before.granted
 	l.known[id] = entry
 }
 
@@ -96,8 +104,12 @@ func renewed(ttl int64, at time.Time) lease {
 	if ttl == 0 {
 		return lease{due: at.Add(recheck)}
 	}
-	// Each renewal also finds out whether the lease has ended, so a long one gets more than it needs.
-	return lease{ttl: ttl, due: at.Add(min(time.Duration(ttl)*time.Second/3, time.Minute))}
+	return lease{ttl: ttl, due: at.Add(renewalInterval(ttl)), renewedAt: at}
+}
+
+// renewalInterval is at most a minute, because each renewal also finds out whether the lease has ended.
+func renewalInterval(ttl int64) time.Duration {
+	return min(time.Duration(ttl)*time.Second/3, time.Minute)
 }
 
 // sameTTL reports whether a lease that was asked for with one TTL can have been granted with another.
@@ -135,7 +147,9 @@ func (l *leases) copy(ctx context.Context, id int64, standIn bool) error {
 		start := time.Now()
 		_, err := l.to.grant(ctx, id, cmp.Or(ttl, standInTTL))
 		if err == nil {
-			l.set(id, renewed(ttl, start))
+			entry := renewed(ttl, start)
+			entry.renewedAt, entry.granted = start, true
+			l.set(id, entry)
 		}
 		if !errors.Is(err, rpctypes.ErrLeaseExist) {
 			return err

@@ -21,6 +21,9 @@ type node struct {
 // expires reports whether there is a node, and it has a TTL.
 func (n *node) expires() bool { return n != nil && !n.deadline.IsZero() }
 
+// isTemporary reports whether there is a node, and it has a TTL or a lease.
+func (n *node) isTemporary() bool { return n.expires() || (n != nil && n.lease != 0) }
+
 // ttl returns the time left, rounded up to at least a second; 0 without a TTL.
 func (n *node) ttl() time.Duration {
 	if !n.expires() {
@@ -38,9 +41,18 @@ type change struct {
 	// implied marks a directory that later changes create on their way. It may be denied: a role
 	// such as /app/* does not allow writing /app.
 	implied bool
+
+	// These are only for migrate; see switched.go.
+	prev        *node         // what the source had before; nil if nothing
+	prevUnknown bool          // the source has compacted it
+	tree        bool          // it removes a directory
+	expired     bool          // it is an expiry, which is not copied
+	lingers     time.Duration // for how long its copy may stay, apart from a moment
 }
 
-func (c change) size() int {
+func (c *change) removesTree() bool { return c.node == nil && c.tree }
+
+func (c *change) size() int {
 	if c.node == nil {
 		return len(c.key)
 	}

@@ -25,7 +25,8 @@ type state struct {
 	// Index is the source's index up to which all is copied; 0 while that is unknown.
 	Index uint64 `json:"index"`
 	// DestinationIndex is one that the destination has reached. A cluster that
-	// was bootstrapped again has its old id, but a lower index.
+	// was bootstrapped again has its old id, but a lower index. Once clients may have switched,
+	// it is the index after the last write of the copy.
 	DestinationIndex uint64 `json:"destinationIndex"`
 	// MayHaveSwitched says that migrate has reported the copy as complete. A later change of the source does not
 	// clear it, because the source's keys go on expiring after a switch.
@@ -51,6 +52,7 @@ func (c *copier) loadState(ctx context.Context) error {
 		return fmt.Errorf("%s is not the state of this copy; remove it, or name another", c.stateFile+c.stateKey)
 	}
 	c.state, c.copied, c.started = saved, saved.Index, true
+	c.setSwitched(saved.MayHaveSwitched)
 	return c.loadOrigin(ctx)
 }
 
@@ -106,6 +108,9 @@ func (c *copier) checkState(ctx context.Context) error {
 
 // saveState records that all is copied up to index.
 func (c *copier) saveState(ctx context.Context, index uint64) error {
+	if err := c.claimWritten(ctx); err != nil {
+		return err
+	}
 	c.state.Format.Format, c.state.Index, c.started = formats.MirrorState, index, true
 	c.copied, c.gap = index, false
 	if c.toV3 {

@@ -38,6 +38,8 @@ type treeTarget interface {
 	takesHidden() bool
 	// walk visits all nodes, and returns the index at which it saw them.
 	walk(ctx context.Context, hidden bool, visit func(*node)) (uint64, error)
+	// walkBelow is walk for a directory and all below it.
+	walkBelow(ctx context.Context, dir string, hidden bool, visit func(*node)) (uint64, error)
 	// lookUp returns nil for a missing node.
 	lookUp(ctx context.Context, key string) (*node, error)
 	// view returns the source as walk would show it after a copy.

@@ -47,8 +47,9 @@ func (m *v2ends) watch(ctx context.Context, after uint64, f *feed) error {
 // changeOf converts an event. From its history etcd also reports hidden keys,
 // and the removal of /a to a watch of /ab (docs/internals/v2-contract.md §2.4).
 func (m *v2ends) changeOf(e *client.Event) (c change, wanted bool) {
-	c = change{key: "/"}
+	c = change{key: "/", expired: e.Action == client.ActionExpire}
 	if !treefile.Within(e.Node.Key, m.source.prefix) {
+		c.tree = true
 		return c, e.IsRemoval() && treefile.Within(m.source.prefix, e.Node.Key)
 	}
 	c.key = m.source.relative(e.Node.Key)
@@ -56,6 +57,10 @@ func (m *v2ends) changeOf(e *client.Event) (c change, wanted bool) {
 	if c.file = !dir && e.PrevNode != nil; !e.IsRemoval() {
 		c.node = m.source.newNode(e.Node)
 		c.node.dir = dir
+	}
+	c.tree = dir
+	if m.migrate && e.PrevNode != nil {
+		c.prev = m.source.newNode(e.PrevNode)
 	}
 	return c, !m.isStateKey(c.key) && (m.copiesHidden() || !isHidden(c.key))
 }

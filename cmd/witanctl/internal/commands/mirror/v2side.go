@@ -149,8 +149,12 @@ func (s *v2side) lookUp(ctx context.Context, key string) (*node, error) {
 
 // walk visits the whole tree. A prefix that does not exist has no nodes.
 func (s *v2side) walk(ctx context.Context, hidden bool, visit func(*node)) (uint64, error) {
+	return s.walkBelow(ctx, "/", hidden, visit)
+}
+
+func (s *v2side) walkBelow(ctx context.Context, dir string, hidden bool, visit func(*node)) (uint64, error) {
 	opts := client.GetOptions{Recursive: true, Quorum: true, Hidden: hidden, AtIndex: s.at}
-	index, err := s.client.Walk(ctx, s.prefix, &opts, func(n *client.Node) error {
+	index, err := s.client.Walk(ctx, s.absolute(dir), &opts, func(n *client.Node) error {
 		visit(s.newNode(n))
 		return nil
 	})

@@ -23,6 +23,7 @@ type expiring struct {
 	deadline   time.Time // when the destination's copy expires; zero if unknown
 	expiration time.Time // the source's, as last copied; zero if unknown
 	gone       bool      // the source no longer has it with a TTL; an event says why
+	written    bool      // the last poll has written the copy
 }
 
 func (e *expiring) copied(n *node) {
@@ -64,7 +65,20 @@ func (m *v2ends) pollTTLs(ctx context.Context, limit int) error {
 			due = append(due, e)
 		}
 	}
-	return inParallel(due, func(e *expiring) error { return m.pollTTL(ctx, e) })
+	if err := inParallel(due, func(e *expiring) error { return m.pollTTL(ctx, e) }); err != nil {
+		return err
+	}
+	var written []string
+	for _, e := range due {
+		if e.written {
+			written = append(written, e.key)
+		}
+		e.written = false
+	}
+	if len(written) == 0 || !m.guarded.Load() {
+		return nil
+	}
+	return m.claiming(written, func() error { return m.saveState(ctx, m.state.Index) })
 }
 
 // pollTTL refreshes the destination's node if that of the source was refreshed.
@@ -77,6 +91,13 @@ func (m *v2ends) pollTTL(ctx context.Context, e *expiring) error {
 		e.due = time.Now().Add(time.Until(e.deadline) / 2)
 		return nil
 	}
+	if m.guarded.Load() {
+		if allowed, err := m.mayRefresh(ctx, e, n); !allowed {
+			e.copied(n)
+			return err
+		}
+	}
+	e.written = true
 	exists, err := m.destination.refresh(ctx, e.key, n)
 	switch missing := err == nil && !exists; {
 	case n.dir && (missing || time.Now().After(e.deadline)):

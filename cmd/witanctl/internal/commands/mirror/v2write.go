@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strconv"
 	"time"
 	"unicode/utf8"
@@ -43,6 +44,7 @@ func (s *v2side) prepare(ctx context.Context, _ tree, changes []change) error {
 // otherwise one by one. A batch is rejected if it spans groups, or removes what
 // has expired already.
 func (s *v2side) apply(ctx context.Context, changes []change) error {
+	changes = slices.DeleteFunc(slices.Clone(changes), func(c change) bool { return c.expired })
 	if ops := s.batch(changes); len(ops) > 1 {
 		if _, err := s.client.Batch(ctx, ops...); err == nil || client.IsTemporary(err) {
 			return s.wrap(err)

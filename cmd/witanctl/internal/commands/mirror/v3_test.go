@@ -124,8 +124,8 @@ func testV3Resume(p v3pair) {
 	p.source.put("resume/new", "1", 0)
 	p.run(line, 0, "Resumed")
 	p.run("mirror --api 3 resume/ --verify --state-key resume/state -o json", 0, `"differences":[],"keys":2,"revision":`)
-	if p.destination.granted(kept) != hour || p.destination.granted(ended) != 0 {
-		p.t.Error("the leases differ")
+	if p.destination.granted(kept) != hour {
+		p.t.Error("the lease is not back")
 	}
 
 	p.destination.put("resume/switched", "1", 0)

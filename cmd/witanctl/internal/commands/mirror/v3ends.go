@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -55,7 +56,7 @@ func (c *v3ends) connectAndRun(ctx context.Context, from, to cli.Connection) err
 	case same && c.stateKey != "" && strings.HasPrefix(c.stateKey, a):
 		return cli.Usagef("--state-key must be outside PREFIX when both sides are one cluster")
 	case !same && !c.noLeases:
-		c.leases = &leases{copier: c.copier, from: c.source, to: c.destination, known: map[int64]lease{}}
+		c.leases = &leases{copier: c.copier, from: c.source, to: c.destination, known: map[int64]lease{}, began: time.Now()}
 		defer c.leases.stop()
 	}
 	return c.run(ctx, c.source, c.destination, c)

@@ -49,21 +49,19 @@ func (c *v3ends) watch(ctx context.Context, after uint64, f *feed) error {
 			open = event{}
 		}
 	}
-	return c.source.watch(ctx, from, func(r *pb.WatchResponse) error {
+	return c.source.watch(ctx, from, c.migrate, func(r *pb.WatchResponse) error {
 		for _, e := range r.Events {
 			if revision := uint64(e.Kv.ModRevision); revision != open.index {
 				flush()
 				open.index = revision
 				c.newest.Store(revision)
 			}
-			switch n, err := c.newNode(c.source, e.Kv); {
-			case err != nil:
+			change, err := c.changeOf(e)
+			if err != nil {
 				return fmt.Errorf("revision %d: %w", open.index, err)
-			case c.isStateKey(n.key):
-			case e.Type == mvccpb.Event_DELETE:
-				open.changes = append(open.changes, change{key: n.key})
-			default:
-				open.changes = append(open.changes, change{key: n.key, node: n})
+			}
+			if !c.isStateKey(change.key) {
+				open.changes = append(open.changes, change)
 			}
 		}
 		if len(r.Events) == 0 {
@@ -73,6 +71,21 @@ func (c *v3ends) watch(ctx context.Context, after uint64, f *feed) error {
 		}
 		return nil
 	})
+}
+
+func (c *v3ends) changeOf(e *mvccpb.Event) (change, error) {
+	n, err := c.newNode(c.source, e.Kv)
+	if err != nil {
+		return change{}, err
+	}
+	converted := change{key: n.key, prevUnknown: e.PrevKv == nil && e.Kv.Version != 1}
+	if e.Type != mvccpb.Event_DELETE {
+		converted.node = n
+	}
+	if e.PrevKv != nil {
+		converted.prev, err = c.newNode(c.source, e.PrevKv)
+	}
+	return converted, err
 }
 
 // apply saves the state after each transaction. As that has no key twice, writing

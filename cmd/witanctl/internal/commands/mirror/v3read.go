@@ -45,9 +45,9 @@ func (s *v3side) scan(ctx context.Context, prefix string, revision uint64) iter.
 
 // watch reports the changes from a revision on until it fails. A fragment may end within a revision. A
 // response without events says that there are none up to the revision in its header.
-func (s *v3side) watch(ctx context.Context, from uint64, report func(*pb.WatchResponse) error) error {
+func (s *v3side) watch(ctx context.Context, from uint64, prevKV bool, report func(*pb.WatchResponse) error) error {
 	for reported := false; ; {
-		err := s.watchOnce(ctx, from, func(r *pb.WatchResponse) error {
+		err := s.watchOnce(ctx, from, prevKV, func(r *pb.WatchResponse) error {
 			reported = true
 			return report(r)
 		})
@@ -58,7 +58,7 @@ func (s *v3side) watch(ctx context.Context, from uint64, report func(*pb.WatchRe
 	}
 }
 
-func (s *v3side) watchOnce(ctx context.Context, from uint64, report func(*pb.WatchResponse) error) error {
+func (s *v3side) watchOnce(ctx context.Context, from uint64, prevKV bool, report func(*pb.WatchResponse) error) error {
 	// A member that is cut off from its leader would look like a source without changes.
 	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
 	defer cancel()
@@ -67,7 +67,7 @@ func (s *v3side) watchOnce(ctx context.Context, from uint64, report func(*pb.Wat
 		return s.streamError(err)
 	}
 	key, end := keyrange.PrefixRequest([]byte(s.prefix))
-	create := &pb.WatchCreateRequest{Key: key, RangeEnd: end, StartRevision: int64(from), Fragment: true, ProgressNotify: true}
+	create := &pb.WatchCreateRequest{Key: key, RangeEnd: end, StartRevision: int64(from), PrevKv: prevKV, Fragment: true, ProgressNotify: true}
 	_ = stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: create}}) // Recv has the cause
 	for {
 		switch r, err := stream.Recv(); {

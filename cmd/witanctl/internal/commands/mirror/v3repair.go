@@ -61,23 +61,33 @@ func (c *v3ends) writeRepairs(ctx context.Context, ops operations, ids []int64, 
 			return err
 		}
 	}
+	guarded := onlyLost && c.guarded.Load()
 	var groups []operations
+	var keys []string
 	for _, op := range ops {
 		if onlyLost {
-			if entry, _ := c.leases.get(op.GetRequestPut().Lease); !entry.lives() {
+			entry, _ := c.leases.get(op.GetRequestPut().Lease)
+			wasDeleted := guarded && !entry.granted // its lease has never been missing
+			if !entry.lives() || wasDeleted {
 				continue
 			}
 		}
 		groups = append(groups, operations{op})
+		keys = append(keys, string(keyOf(op)[len(c.destination.prefix):]))
 	}
-	return c.commit(ctx, groups)
+	if err := c.commit(ctx, groups); err != nil || !guarded || len(keys) == 0 {
+		return err
+	}
+	return c.claiming(keys, func() error { return c.saveState(ctx, c.state.Index) })
 }
 
 func (c *v3ends) operations(changes []change) (ops operations) {
 	for _, change := range changes {
-		if key := c.destination.absolute(change.key); change.node == nil {
+		switch key := c.destination.absolute(change.key); {
+		case change.expired:
+		case change.node == nil:
 			ops = append(ops, remove([]byte(key), nil))
-		} else {
+		default:
 			ops = append(ops, put(key, []byte(change.node.value), change.node.lease))
 		}
 	}

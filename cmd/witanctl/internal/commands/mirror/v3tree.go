@@ -81,14 +81,24 @@ func (f *v3tree) lookUp(ctx context.Context, key string) (*node, error) {
 	if kv == nil {
 		return nil, err
 	}
-	return &node{key: key, value: string(kv.Value), lease: kv.Lease}, nil
+	n := &node{key: key, value: string(kv.Value), lease: kv.Lease, modified: uint64(kv.ModRevision)}
+	if kv.Lease == 0 {
+		return n, nil
+	}
+	r, err := f.timeToLive(ctx, kv.Lease, false)
+	n.deadline = time.Now().Add(time.Duration(r.GetTTL()) * time.Second)
+	return n, err
 }
 
 // walk shows a lease as the deadline of its keys.
 func (f *v3tree) walk(ctx context.Context, hidden bool, visit func(*node)) (uint64, error) {
+	return f.walkBelow(ctx, "/", hidden, visit)
+}
+
+func (f *v3tree) walkBelow(ctx context.Context, dir string, hidden bool, visit func(*node)) (uint64, error) {
 	leased := map[int64][]*node{}
 	add := func(kv *mvccpb.KeyValue) {
-		n := &node{key: f.relative(kv.Key), value: string(kv.Value)}
+		n := &node{key: f.relative(kv.Key), value: string(kv.Value), modified: uint64(kv.ModRevision)}
 		if kv.Lease != 0 {
 			leased[kv.Lease] = append(leased[kv.Lease], n)
 		}
@@ -96,14 +106,14 @@ func (f *v3tree) walk(ctx context.Context, hidden bool, visit func(*node)) (uint
 			visit(n)
 		}
 	}
-	if f.ownsBase {
-		if kv, err := f.get(ctx, f.base); err != nil {
+	if dir != "/" || f.ownsBase {
+		if kv, err := f.get(ctx, f.absolute(dir)); err != nil {
 			return 0, err
 		} else if kv != nil {
 			add(kv)
 		}
 	}
-	for kv, err := range f.scan(ctx, f.prefix, 0) {
+	for kv, err := range f.scan(ctx, f.below(dir), 0) {
 		if err != nil {
 			return 0, err
 		}

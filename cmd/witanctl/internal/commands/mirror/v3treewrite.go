@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -115,6 +116,11 @@ func (r *rewrite) add(ctx context.Context, c change, t *timer) error {
 	switch {
 	case c.extra: // a key that only v3 has. The source may have a directory of that name
 		r.groups = append(r.groups, operations{remove([]byte(key), nil)})
+	case c.expired: // the keys stay on their leases, which nobody replaces any more
+		delete(r.timers, c.key)
+		if c.tree {
+			maps.DeleteFunc(r.timers, func(key string, _ *timer) bool { return treefile.Within(key, c.key) })
+		}
 	case c.node == nil:
 		r.removeTree(c)
 	case c.node.dir:

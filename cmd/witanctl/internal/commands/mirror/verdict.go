@@ -128,7 +128,10 @@ func (c *copier) checkSwitch(ctx context.Context) error {
 	}
 	// Clients of one API may switch while the other API is still to be copied.
 	if !v.losesIn(c.survey.copied) && !c.state.MayHaveSwitched {
-		c.state.MayHaveSwitched = true
+		if c.state.DestinationIndex, err = c.to.index(ctx); err != nil {
+			return err
+		}
+		c.setSwitched(true)
 		if err := c.saveState(ctx, result.index); err != nil {
 			return err
 		}
@@ -140,6 +143,10 @@ func (c *copier) checkSwitch(ctx context.Context) error {
 func (c *copier) judgeCopy(ctx context.Context, result comparison, v *verdict) error {
 	if result.altered.n > 0 {
 		v.addf(true, kindValues, 2, result.altered.n, "The values of %s, are not UTF-8; etcd returns such bytes as U+FFFD.", result.altered.of("v2 key"))
+	}
+	if result.lingering.n > 0 {
+		v.changef(kindExtra, c.survey.copied, result.lingering.n, "The destination still has %s, that the source no longer has. They expire unless a client renews them.",
+			result.lingering.of("key"))
 	}
 	if err := c.ends.judge(ctx, result, v); err != nil {
 		return err
