@@ -154,38 +154,3 @@ func (p *patch) replacement(s layerSetting, earlierLists map[string]bool) (by la
 	becomesDir := !s.IsDir() && (named || p.parents[s.Key])
 	return layerSetting{}, inList || becomesDir
 }
-
-// separators are what formats put between the parts of a name.
-var separators = strings.NewReplacer(".", "/", "_", "/", "-", "/", "[", "/", "]", "")
-
-// spelling returns the same text for db.host, db/host and DB_HOST.
-func spelling(key string) string { return separators.Replace(strings.ToLower(key)) }
-
-// checkSpellings fails if the overlay has another spelling of a setting that stays. It would not override that setting,
-// and the program would get both. known has the keys of all earlier settings.
-func (p *patch) checkSpellings(staying []layerSetting, known map[string]bool) error {
-	values := map[string]layerSetting{}
-	dirs := map[string]layerSetting{} // each with a setting at or below it
-	for _, s := range staying {
-		if !s.IsDir() {
-			values[spelling(s.Key)] = s
-		}
-		// An underscore or a hyphen may join two words of one name, so they end no directory.
-		for i, c := range s.Key {
-			if i > 0 && strings.ContainsRune("/.[", c) {
-				dirs[spelling(s.Key[:i])] = s
-			}
-		}
-	}
-	for _, s := range p.settings {
-		other, clashes := values[spelling(s.Key)]
-		if replacesAll := s.Kind == list || p.removes(s); replacesAll && !clashes {
-			other, clashes = dirs[spelling(s.Key)]
-		}
-		if clashes && s.Kind != mapping && !known[s.Key] {
-			return fmt.Errorf("%s: %q does not override %q (%s), because the two are spelled differently; use one spelling in all files",
-				s.place(), s.Key[1:], other.Key[1:], other.place())
-		}
-	}
-	return nil
-}

@@ -77,6 +77,41 @@ func TestOverlaysOnFlatNames(t *testing.T) {
 	}
 }
 
+func TestOverlaysWithAnotherSpelling(t *testing.T) {
+	for _, tt := range []struct {
+		base, overlay string
+		refused       bool
+	}{
+		{"a.properties|db.jdbc-url=a", "b.properties|db.jdbcUrl=b", true},
+		{"a.properties|db.jdbcUrl=a", "b.yaml|db: {jdbc_url: b}", true},
+		{"a.properties|db.jdbcUrl=a", "b.env|DB_JDBC_URL=b", true},
+		{"a.properties|db.jdbc-url=a", "b.env|DB_JDBCURL=b", true},
+		{"a.properties|s3-bucket=a", "b.properties|s3bucket=b", true},
+		{"a.yaml|data-source: {url: a}", "b.yaml|dataSource: null", true},
+		{`a.json|{"Db": {"Host": "a"}}`, "b.env|Db__Host=b", true},
+		{`a.json|{"Db": {"Host": "a"}}`, `b.json|{"Db:Host": "b"}`, true},
+		{"a.properties|hosts=a,b", "b.properties|hosts[0]=c", true},
+		{"a.yaml|app: {my-hosts: ''}", "b.properties|app.myHosts[1].name=c", true},
+		{"a.properties|hosts[0]=a", "b.properties|hosts=b,c", true},
+		{"a.yaml|app: {hosts: [a]}", "b.env|APP_HOSTS=b,c", true},
+
+		{"a.properties|hosts=a,b", "b.yaml|hosts: [c]", false},
+		{"a.yaml|hosts: [a]", "b.properties|hosts=b,c", false},
+		{"a.properties|hosts=a,b", "b.yaml|hosts: null\nhosts[0]: c", false},
+		{"a.properties|hosts[0]=a", "b.properties|hosts[1]=b", false},
+		{"a.properties|jdbc-url=a\njdbcUrl=a", "b.properties|jdbcUrl=b", false},
+		{"a.properties|user.name=a", "b.properties|username=b", false},
+		{"a.properties|level=a", "b.properties|level[com.shop]=b\nlevel.root=c", false},
+		{"a.yaml|ip-10-1-11: a\n10.1.11: a\nzone: {1: a}", "b.yaml|ip-10-11-1: b\n10.11.1: b\nzone: {-1: b}", false},
+		{"a.env|DB_HOST=a\n_NOTE=a", "b.env|DB_HOST_0=b\nNOTE=b", false},
+	} {
+		got := mergeFiles(strings.Split(tt.base+"|"+tt.overlay, "|")...)
+		if strings.HasPrefix(got, "error") != tt.refused || strings.Contains(got, "does not override") != tt.refused {
+			t.Errorf("%q over %q gives %s", tt.overlay, tt.base, got)
+		}
+	}
+}
+
 // A user who may read only a part of the directory must still see all stored items.
 func TestNarrowingKeepsLists(t *testing.T) {
 	for _, layout := range []Layout{V2, V3} {
