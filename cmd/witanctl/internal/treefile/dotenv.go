@@ -54,7 +54,7 @@ func (l *loader) decodeEnv(text string) (map[string]value, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := l.resolveReferences(text, variables); err != nil {
+	if err := l.resolveReferences(text, variables, lines); err != nil {
 		return nil, err
 	}
 	entries := map[string]value{}

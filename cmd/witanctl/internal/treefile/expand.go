@@ -24,13 +24,18 @@ var (
 	reference = regexp.MustCompile(`\$(?:[${]|[A-Za-z_]\w*)`)
 	// bracedReference matches the inside of ${…}: a name, and optionally a colon, an operator and its argument.
 	bracedReference = regexp.MustCompile(`(?s)^([A-Za-z_]\w*)(?:(:?)([-+?])(.*))?$`)
+	// anyBraced matches ${NAME} with whatever operator, since each dotenv library has its own.
+	anyBraced = regexp.MustCompile(`\$\{[A-Za-z_][^}]*\}`)
 
 	errBadReference = errors.New("a reference is not of the form ${NAME} or ${NAME:-default}; " + literalAdvice)
 )
 
-// resolveReferences expands the references in the variables of a valid .env file, or only warns of them.
+// resolveReferences expands the references in the variables of a valid .env file, or only checks them.
 // It parses each statement again, because a reference means the value that a name has at that line.
-func (l *loader) resolveReferences(text string, variables map[string]string) error {
+func (l *loader) resolveReferences(text string, variables map[string]string, lines map[string]int) error {
+	if l.KeepReferences {
+		return nil
+	}
 	e := expander{defined: map[string]string{}}
 	refers := map[string]bool{}
 	for _, at := range envStatement.FindAllStringSubmatchIndex(text, -1) {
@@ -55,11 +60,26 @@ func (l *loader) resolveReferences(text string, variables map[string]string) err
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(refers)) {
-		if refers[name] {
-			l.warnf("the value of %q keeps its $NAME, ${NAME} or $$ as text; add --expand to resolve it, or put the value in single quotes", name)
+		switch {
+		case !refers[name]:
+		case hasClearReference(variables[name], variables):
+			return errorAt(lines[name], "the value of %q refers to a variable; add --expand to resolve references, "+
+				"or --expand=false to store them as text, or put the value in single quotes", name)
+		default:
+			l.warnf("the value of %q keeps its $ as text; add --expand if it refers to a variable, or put the value in single quotes", name)
 		}
 	}
 	return nil
+}
+
+// hasClearReference reports whether a value has a ${NAME}, or a $NAME that the file defines. Any other "$" is more
+// likely a part of a password or a hash.
+func hasClearReference(content string, variables map[string]string) bool {
+	isDefined := func(match string) bool {
+		_, found := variables[match[1:]]
+		return found
+	}
+	return anyBraced.MatchString(content) || slices.ContainsFunc(reference.FindAllString(content, -1), isDefined)
 }
 
 // expander implements Compose's interpolation. Compose's own package replaces an undefined name with nothing and

@@ -66,13 +66,22 @@ func TestEncodings(t *testing.T) {
 	})
 }
 
-func TestReferencesWarnByDefault(t *testing.T) {
+func TestReferencesNeedADecision(t *testing.T) {
 	checkFiles(t, Options{}, []fileCase{
 		{input: ".env|A=a$secret", want: "/A=a$secret", warning: "--expand"},
-		{input: ".env|A=\"\n${B}\"", want: "/A=\n${B}", warning: "--expand"},
+		{input: ".env|A=$2y$10$secret", want: "/A=$2y$10$secret", warning: "--expand"},
+		{input: ".env|A=1\nB=$Ab${", want: "/A=1 /B=$Ab${", warning: "--expand"},
+		{input: ".env|A=1\nB='${A}'\nC=\"\\${A}\"", want: "/A=1 /B=${A} /C=${A}"},
+		{input: "a.properties|A=1\nB=${A}", want: "/A=1 /B=${A}"},
+		{input: ".env|A=1\nB=\"\n${secret}\"", err: `line 2: the value of "B" refers to a variable`},
+		{input: ".env|A=${B:-secret}", err: "--expand=false"},
+		{input: ".env|A=$${B}", err: "--expand=false"},
+		{input: ".env|A=secret$B/\nB=", err: `line 1: the value of "A" refers`},
+		{input: ".env|export PATH=$PATH:/bin", err: "--expand=false"},
 		{input: ".env|A: $$", want: "/A=$$", warning: "--expand"},
 		{input: ".env|A='\nB=$B'\nC=\"\\$C\"\nD=$5 # $D\n#F=$F\nE=$E\nE=$", want: "/A=\nB=$B /C=$C /D=$5 /E=$"},
 	})
+	checkFiles(t, Options{KeepReferences: true}, []fileCase{{input: ".env|A=1\nB=${A}$A$$", want: "/A=1 /B=${A}$A$$"}})
 }
 
 func TestExpand(t *testing.T) {

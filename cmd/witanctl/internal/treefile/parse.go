@@ -26,6 +26,8 @@ type Options struct {
 	ListDigits int    // the names of list items get leading zeros up to this length
 	Expand     bool   // resolve the references in a .env file
 
+	KeepReferences bool // store those references as text, instead of rejecting the file
+
 	encoding encoding.Encoding // nil unless SetEncoding was called
 	isLayer  bool              // see ParseLayer
 }

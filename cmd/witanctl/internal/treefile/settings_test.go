@@ -16,7 +16,7 @@ func TestSettingsArriveAsTheirProgramsReadThem(t *testing.T) {
 		`a.properties|a=é\u00e9\uD83D\ude00\\ud83d`:          `/a=éé😀\ud83d`,
 		"a.properties|#---\na=1\n#---\n# c\n#---\nb=2\n#---": "/a=1 /b=2",
 
-		".env|A=$OWN\nB=\"${A:-x} $$ ${\"\nC='$A'":          "/A=$OWN /B=${A:-x} $$ ${ /C=$A",
+		".env|A=$OWN\nB=\"$$ ${\"\nC='$A'":                  "/A=$OWN /B=$$ ${ /C=$A",
 		`.env|A="\$a\\$b\n\""` + "\nB='\\$a\\n'":            "/A=$a\\$b\n\" /B=\\$a\\n",
 		".env|A= # c\nB=1\t# c # d\nC=\"1 # 2\" # c\nD=a#b": "/A= /B=1 /C=1 # 2 /D=a#b",
 		".env|A=\"1\r\nB=2\t# c\r\n\"\r\nC=1\r\nC=a b":      "/A=1\nB=2\t# c\n /C=a b",

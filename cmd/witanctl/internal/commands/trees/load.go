@@ -66,8 +66,10 @@ setting alike. --syntax and --document apply only to FILE.
 Files are read as UTF-8, or as UTF-16 if they have a byte order mark. For any
 other encoding, use --encoding, which applies to FILE and all overlays.
 
-$NAME, ${NAME} and $$ are stored as text. In a .env file they cause a warning, and
---expand resolves them from earlier lines of the file, never from the environment.
+A .env file with ${NAME}, or with a $NAME that it defines, needs one of two flags:
+--expand resolves references from earlier lines of the file, never from the
+environment, and --expand=false stores them as text. In single quotes and in other
+formats, they are always text.
 
 JSON may have comments and trailing commas if the file is named appsettings.json,
 appsettings.*.json or *.jsonc, or if you add --syntax jsonc.
@@ -142,7 +144,7 @@ func loadCommand(app *cli.App) *cobra.Command {
 	cmd.Flags().BoolVar(&l.renumber, "renumber", false, "change the ids and positions below /queues and /topics, if they would not work in this cluster")
 	cmd.Flags().StringVar(&l.Syntax, "syntax", "", "`json`, jsonc, yaml, toml, properties or env (default: by the name, or else by the first characters)")
 	cmd.Flags().Func("encoding", "`name` of the file's character encoding, such as gbk, shift_jis or windows-1252", l.SetEncoding)
-	cmd.Flags().BoolVar(&l.Expand, "expand", false, "resolve $NAME, ${NAME} and $$ in a .env file, using only the file's own variables")
+	cmd.Flags().BoolVar(&l.Expand, "expand", false, "resolve $NAME, ${NAME} and $$ in a .env file, using only the file's own variables; --expand=false stores them as text")
 	cmd.Flags().Func("document", "load the document with this `number`, from 1; empty documents do not count", l.setDocument)
 	cmd.Flags().BoolVar(&l.Plain, "plain", false, "store the document as it is, even if it looks like a dump or an export")
 	cmd.Flags().IntVar(&l.ListDigits, "list-digits", 0, "pad the names of list items to this `number` of digits, as in 00, 01")
@@ -172,6 +174,7 @@ func (l *loader) load(ctx context.Context, s kvclient.Client, args []string) err
 		return cli.Usagef("--plan needs the ID that --dry-run has printed")
 	}
 	l.Name, l.Layout = args[0], s.Layout()
+	l.KeepReferences = l.flags.Changed("expand") && !l.Expand
 	file, err := l.read(ctx)
 	if err != nil {
 		return err
