@@ -10,7 +10,12 @@ import (
 	"strings"
 )
 
-const gitName = ".git"
+const (
+	gitName = ".git"
+	// volumePrefix begins the names of the dated folders in which Kubernetes keeps a mounted ConfigMap or Secret.
+	// The files have links outside those folders.
+	volumePrefix = ".."
+)
 
 // folderReader collects the files below one folder.
 type folderReader struct {
@@ -19,9 +24,9 @@ type folderReader struct {
 	open []string // the folders that are being read
 }
 
-// ReadFolder returns a key for each file below a folder, with the file's bytes as its value. It skips .git, and whatever
-// is neither a file nor a folder. It follows links, but only within the folder, since a commit must not be able to
-// publish the files of the machine that deploys it.
+// ReadFolder returns a key for each file below a folder, with the file's bytes as its value. It skips .git, names that
+// begin with "..", and whatever is neither a file nor a folder. It follows links, but only within the folder, since a
+// commit must not be able to publish the files of the machine that deploys it.
 func ReadFolder(name string, layout Layout) (*File, error) {
 	top, err := filepath.Abs(name)
 	if err == nil {
@@ -52,7 +57,7 @@ func (r *folderReader) readDir(dir, key string) error {
 		return err
 	}
 	for _, entry := range entries {
-		if entry.Name() == gitName {
+		if entry.Name() == gitName || strings.HasPrefix(entry.Name(), volumePrefix) {
 			continue
 		}
 		if err := r.readEntry(filepath.Join(dir, entry.Name()), key+"/"+entry.Name(), entry.Type()); err != nil {

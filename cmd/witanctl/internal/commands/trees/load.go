@@ -56,7 +56,8 @@ load accepts these kinds of file:
       with dots is one key.
   A folder
       DIR is required. Each file becomes one key, byte for byte, and subfolders
-      become directories. .git is skipped. Links must stay within the folder.
+      become directories. .git and names that begin with ".." are skipped, so a
+      mounted ConfigMap or Secret loads once. Links must stay within the folder.
 
 --overlay merges another file of settings over FILE, as JSON Merge Patch does: maps
 are merged, lists and values are replaced, and null removes a setting, whose key
