@@ -31,6 +31,17 @@ func (l *loader) skipsContender(key string, lease int64) bool {
 	return skips
 }
 
+// skipLeased is for an exported key that a lease or a session would delete. An export has no TTLs, so loading the key
+// would make it permanent, and a dead instance would be listed for ever.
+func (l *loader) skipLeased(r record) error {
+	if !l.SkipLeased {
+		return errorAt(r.line, "%q has a lease or a session, and would never expire; add --skip-leased to leave out such keys, "+
+			"or, from etcd, copy them with 'witanctl migrate'", r.Key)
+	}
+	l.note(r.Key, "keys with a lease or a session are skipped")
+	return nil
+}
+
 // readConsul reads the output of `consul kv export`, or of Consul's GET /v1/kv/?recurse. Values are in base64.
 func (l *loader) readConsul(root value) error {
 	scopes := map[string]string{} // the namespace and the partition
@@ -62,11 +73,11 @@ func (l *loader) readConsul(root value) error {
 		if err != nil {
 			return err
 		}
+		if locked {
+			return l.skipLeased(r)
+		}
 		if flagged {
 			l.note(r.Key, "Consul's flags are not stored")
-		}
-		if locked {
-			l.note(r.Key, "keys that a session holds become permanent")
 		}
 		return l.addV3(r)
 	})
@@ -120,7 +131,8 @@ func (l *loader) readV3Pair(item value) (hasValue bool, _ error) {
 			hasValue = true
 		case "lease":
 			lease, _ = strconv.ParseInt(v.Text, 10, 64) // 0 if a tool has rewritten the number
-			leased, err = v.Text != "0", v.Skip()
+			leased = v.Kind != null && v.Text != "0"
+			err = v.Skip()
 		case "create_revision", "mod_revision", "version":
 			err = v.Skip()
 		default:
@@ -135,7 +147,7 @@ func (l *loader) readV3Pair(item value) (hasValue bool, _ error) {
 		return hasValue, nil
 	}
 	if leased {
-		l.note(r.Key, "keys with a lease become permanent: the file does not have its TTL")
+		return hasValue, l.skipLeased(r)
 	}
 	return hasValue, l.addV3(r)
 }

@@ -103,6 +103,20 @@ func TestExpand(t *testing.T) {
 	})
 }
 
+func TestLeasedKeysOfExports(t *testing.T) {
+	for _, input := range []string{
+		`a.json|[{"Key":"a","Flags":0,"Value":"MQ=="},{"Key":"b","Flags":0,"Value":"MQ==","Session":"s"}]`,
+		`a.json|{"header":{"raft_term":2},"kvs":[{"key":"YQ==","value":"MQ=="},{"key":"Yg==","value":"MQ==","lease":7}]}`,
+		`a.json|{"header":{"raft_term":"2"},"kvs":[{"key":"YQ==","value":"MQ=="},{"key":"Yg==","value":"MQ==","lease":"7"}]}`,
+		`a.json|{"header":{"raft_term":2},"kvs":[{"key":"YQ==","value":"MQ=="},{"key":"Yg==","lease":7.5e+18}]}`,
+	} {
+		for layout, want := range map[Layout]string{V2: "/a=1", V3: "a=1"} {
+			checkFiles(t, Options{Layout: layout}, []fileCase{{input: input, err: `"b" has a lease or a session`}})
+			checkFiles(t, Options{Layout: layout, SkipLeased: true}, []fileCase{{input: input, want: want, warning: `skipped (1 key, such as "b")`}})
+		}
+	}
+}
+
 func TestTwoSpellings(t *testing.T) {
 	checkFiles(t, Options{}, []fileCase{
 		{input: "a.yml|a.b: 1\na: {b: 1}", want: "/a/ /a/b=1 /a.b=1"},

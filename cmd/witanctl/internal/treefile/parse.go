@@ -27,6 +27,7 @@ type Options struct {
 	Expand     bool   // resolve the references in a .env file
 
 	KeepReferences bool // store those references as text, instead of rejecting the file
+	SkipLeased     bool // leave out the keys of an export that have a lease or a session, instead of rejecting the file
 
 	encoding encoding.Encoding // nil unless SetEncoding was called
 	isLayer  bool              // see ParseLayer

@@ -186,11 +186,11 @@ func TestParseConvertsExports(t *testing.T) {
 	}{
 		{ConsulExport, `[{"key":"app/","flags":0,"value":""},{"key":"app/bin","flags":7,"value":"/wA="},{"key":"e/","flags":0,"value":""}]`,
 			"/", "/app/ /app/bin=\xff\x00 /e/", `flags are not stored (1 key, such as "app/bin")`},
-		{ConsulExport, `[{"LockIndex":1,"Key":"a/b","Flags":0,"Value":null,"Session":"s","CreateIndex":1,"ModifyIndex":1}]`,
-			"/", "/a/ /a/b=", "become permanent"},
+		{ConsulExport, `[{"LockIndex":1,"Key":"a/b","Flags":0,"Value":null,"Session":"","CreateIndex":1,"ModifyIndex":1}]`,
+			"/", "/a/ /a/b=", ""},
 		{EtcdV3Export, `{"header":{"cluster_id":14841639068965178418,"revision":3,"raft_term":2},"kvs":[
-			{"key":"L2EvYg==","create_revision":2,"mod_revision":2,"version":1,"value":"/wA=","lease":7},{"key":"Yw==","version":1}],"count":2}`,
-			"/", "/a/ /a/b=\xff\x00 /c=", "lease"},
+			{"key":"L2EvYg==","create_revision":2,"mod_revision":2,"version":1,"value":"/wA=","lease":0},{"key":"Yw==","version":1,"lease":null}],"count":2}`,
+			"/", "/a/ /a/b=\xff\x00 /c=", ""},
 		{EtcdV2List, `[{"index":4,"ttl":null,"value":null,"key":"/e","dir":true},{"index":5,"ttl":30,"value":"v","key":"/a/b","dir":false}]`,
 			"/", "/a/ /a/b=v(30) /e/", ""},
 		{EtcdV2List, `[{"key":null,"value":null,"ttl":null,"dir":true,"index":null}]`, "/", "", ""},

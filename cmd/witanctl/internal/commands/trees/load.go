@@ -47,7 +47,8 @@ load accepts these kinds of file:
   A dump, or the response to GET /v2/keys/...?recursive=true
       DIR is optional, and replaces the directory that was dumped.
   The output of consul kv export, etcddump or etcdctl get -w json
-      DIR is optional, and is added in front of each key.
+      DIR is optional, and is added in front of each key. A key with a lease or
+      a session would never expire, so it is an error without --skip-leased.
   Any other JSON, YAML, TOML, .properties or .env file
       DIR is required. Maps become directories, and lists become directories
       with the keys 0, 1, 2 and so on. ls, tree and dump sort those by number,
@@ -148,6 +149,7 @@ func loadCommand(app *cli.App) *cobra.Command {
 	cmd.Flags().BoolVar(&l.Expand, "expand", false, "resolve $NAME, ${NAME} and $$ in a .env file, using only the file's own variables; --expand=false stores them as text")
 	cmd.Flags().Func("document", "load the document with this `number`, from 1; empty documents do not count", l.setDocument)
 	cmd.Flags().BoolVar(&l.Plain, "plain", false, "store the document as it is, even if it looks like a dump or an export")
+	cmd.Flags().BoolVar(&l.SkipLeased, "skip-leased", false, "leave out the keys of an export that have an etcd lease or a Consul session")
 	cmd.Flags().IntVar(&l.ListDigits, "list-digits", 0, "pad the names of list items to this `number` of digits, as in 00, 01")
 	return cmd
 }
