@@ -17,6 +17,7 @@ import (
 // Layer is a base file or an overlay.
 type Layer struct {
 	Warnings []string
+	IsBlank  bool           // the file has only white space, and not even a comment
 	settings []layerSetting // each directory before its contents
 }
 
@@ -42,7 +43,7 @@ func ParseLayer(in io.Reader, o Options, isOverlay bool) (*Layer, error) {
 	file, err := Parse(in, o)
 	switch {
 	case isOverlay && errors.Is(err, errEmpty):
-		return &Layer{}, nil
+		return &Layer{IsBlank: errors.Is(err, errBlank)}, nil
 	case isOverlay && errors.Is(err, errManyDocuments):
 		return nil, fmt.Errorf("%s; an overlay must have one, so split the file and repeat --overlay", strings.Split(err.Error(), ";")[0])
 	case err != nil:

@@ -32,6 +32,8 @@ var (
 	otherExtensions = []string{".ini", ".hcl", ".xml", ".csv"}
 
 	errNotText = errors.New("not text in UTF-8, or in UTF-16 with a byte order mark; " + encodingAdvice)
+	// errBlank is errEmpty for an input that has not even a comment.
+	errBlank = fmt.Errorf("%w", errEmpty)
 )
 
 // chooseSyntax returns one of Syntaxes, and a reader of all of in. It never goes by whether JSON is valid unless
@@ -41,6 +43,9 @@ func chooseSyntax(in io.Reader, o Options) (all io.Reader, _ string, _ error) {
 	start, err := buffered.Peek(buffered.Size())
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, "", err
+	}
+	if errors.Is(err, io.EOF) && len(bytes.TrimSpace(start)) == 0 {
+		return nil, "", errBlank
 	}
 	name := strings.ToLower(filepath.Base(o.Name))
 	switch named := syntaxOfExtension(name); {

@@ -51,6 +51,10 @@ func (l *loader) readLayers(ctx context.Context) (*treefile.File, error) {
 		if layer.IsEmpty() && !isRegularFile(name) { // a shell does not notice when the command in <(…) fails
 			return nil, fmt.Errorf("cannot load %s: the pipe is empty, as when its command has failed; for an overlay without settings, send {}", name)
 		}
+		if layer.IsBlank {
+			return nil, fmt.Errorf("cannot load %s: the file is empty, as when the command that writes it has failed; "+
+				"for an overlay without settings, write {} or a comment", name)
+		}
 		for _, warning := range layer.Warnings {
 			l.app.Warnf("Warning: %s: %s.", name, warning)
 		}
