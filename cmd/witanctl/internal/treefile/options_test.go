@@ -163,6 +163,19 @@ func TestMessagesShowNoValue(t *testing.T) {
 	checkFiles(t, Options{}, cases)
 }
 
+func TestPastedPEM(t *testing.T) {
+	const pem = "-----BEGIN KEY-----\nsecret//a\nsecret/../b\nsecret==\n-----END KEY-----\n"
+	checkFiles(t, Options{}, []fileCase{
+		{input: "a.properties|key=" + pem, err: "line 5: a name begins with -----"},
+		{input: "a.properties|key=\n" + pem, err: "line 2: a name begins with -----"},
+		{input: "a.properties|a=1\n#---\nkey=\\\n" + strings.ReplaceAll(pem, "\n", "\r\n  "), err: "line 8: a name begins with -----"},
+		{input: "a.properties|#------\nkey=-----BEGIN-----\\n\\\n  a\\n\\\n  -----END-----", want: "/key=-----BEGIN-----\na\n-----END-----"},
+		{input: ".env|KEY=" + pem, err: "line 2"},
+		{input: "a.yml|key: " + pem, err: "not YAML"},
+		{input: "a.toml|key = " + pem, err: "not TOML"},
+	})
+}
+
 func TestErrorsNamePastedCharacters(t *testing.T) {
 	checkFiles(t, Options{}, []fileCase{
 		{input: "a.toml|```toml\na = 1", err: "code fence"},

@@ -10,7 +10,11 @@ import (
 	"github.com/magiconair/properties"
 )
 
-const propertySpace = " \t\f"
+const (
+	propertySpace = " \t\f"
+	// pemBoundary begins the first and the last line of a key or certificate in PEM.
+	pemBoundary = "-----"
+)
 
 // surrogatePair matches Java's escapes for one character above U+FFFF, or an escaped backslash, which begins none.
 var surrogatePair = regexp.MustCompile(`\\\\|\\u[dD][89abAB][[:xdigit:]]{2}\\u[dD][c-fC-F][[:xdigit:]]{2}`)
@@ -40,6 +44,11 @@ func (l *loader) decodeProperties(text string) (map[string]value, error) {
 			return nil, errorAt(number, `not a property: the name is empty, or \u lacks its four hex digits; a backslash is written \\`)
 		}
 		for name, text := range p.Map() {
+			// The lines of the key have become names, which later errors and the plan would quote.
+			if strings.HasPrefix(name, pemBoundary) {
+				return nil, errorAt(number, `a name begins with %s, as when a PEM key is pasted; `+
+					`end each line of a value but the last with \n\, and begin a comment with #`, pemBoundary)
+			}
 			if begins {
 				documents, contents, begins = append(documents, document{line: number}), append(contents, map[string]value{}), false
 			}
