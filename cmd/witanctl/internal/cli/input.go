@@ -18,9 +18,9 @@ import (
 	"github.com/witan-kv/witan/internal/util/localpath"
 )
 
-// ReadInput reads a whole file, or standard input if name is "-".
+// ReadInput reads a whole file of at most MaxInputBytes, or standard input if name is "-".
 func (a *App) ReadInput(ctx context.Context, name string) ([]byte, error) {
-	return ParseInput(ctx, a, name, io.ReadAll)
+	return ParseInput(ctx, a, name, func(in io.Reader) ([]byte, error) { return readAtMost(in, MaxInputBytes) })
 }
 
 // ParseInput calls parse with a file, or with standard input if name is "-". It returns early when ctx ends.
@@ -150,7 +150,7 @@ func DecodeText(data []byte) ([]byte, error) {
 
 // ReadTextFile reads a file that a person has written; see DecodeText.
 func ReadTextFile(name string) (string, error) {
-	data, err := os.ReadFile(name)
+	data, err := ReadFile(name, MaxInputBytes)
 	if err == nil {
 		data, err = DecodeText(data)
 	}

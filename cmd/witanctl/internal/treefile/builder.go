@@ -8,9 +8,10 @@ import (
 
 // The limits of every server, which its flags cannot raise.
 const (
-	maxTTL      int64 = 7_000_000_000 // seconds
-	maxLeaseTTL int64 = 9_000_000_000
-	maxKeyBytes       = 32 << 10
+	maxTTL        int64 = 7_000_000_000 // seconds
+	maxLeaseTTL   int64 = 9_000_000_000
+	maxKeyBytes         = 32 << 10
+	maxValueBytes       = 32 << 20
 )
 
 // Builder collects nodes in any order. The zero value is empty. It makes one tree.

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 )
 
 const (
@@ -80,7 +82,10 @@ func (r *folderReader) readEntry(path, key string, kind fs.FileMode) error {
 	case !kind.IsRegular():
 		return nil
 	}
-	data, err := os.ReadFile(path)
+	data, err := cli.ReadFile(path, maxValueBytes)
+	if _, tooLarge := errors.AsType[cli.TooLargeError](err); tooLarge {
+		return fmt.Errorf("%s is larger than %d MiB, which no member accepts as a value; move it out of the folder", key[1:], maxValueBytes>>20)
+	}
 	if err != nil {
 		return err
 	}

@@ -45,6 +45,7 @@ type File struct {
 // loader collects the content of one file.
 type loader struct {
 	Options
+	input readAhead
 	nodes Builder
 	root  string
 	index uint64
@@ -94,7 +95,8 @@ func Parse(in io.Reader, o Options) (*File, error) {
 
 func parse(in io.Reader, o Options, pieceBytes int) (*File, error) {
 	l := &loader{Options: o, lists: flatten.Lists{}}
-	in, err := l.toUTF8(in)
+	l.input.in = in
+	in, err := l.toUTF8(&l.input)
 	if err != nil {
 		return nil, err
 	}
@@ -145,6 +147,7 @@ func (l *loader) readStream(in io.Reader, chosen string, pieceBytes int) (_ *Fil
 		}
 		in = io.MultiReader(&start.Buffers, in)
 	}
+	l.input.unlimited = format != Plain
 	if err := read(in)(l.readerOf(format)); err != nil {
 		if format != Plain && !format.IsDump() {
 			err = fmt.Errorf("%w (read as %s)", err, format)

@@ -22,6 +22,7 @@ func (l *loader) addPlain(e flatten.Entry) error {
 	if e.IsPath() && e.Key != e.Name && e.Key != Below(e.Parent)+e.Name {
 		l.warnf("the name %q in %q becomes %q, because a key is a path", e.Name, e.Parent, e.Key[len(Below(e.Parent)):])
 	}
+	l.input.pending = 0
 	l.lists.Add(e)
 	if l.isLayer {
 		l.entries = append(l.entries, e)

@@ -24,6 +24,8 @@ const syntaxAdvice = "for TOML, .properties or .env, add --syntax"
 var (
 	// jsonStart matches the start of what is meant as JSON, valid or not: brackets and a string, or a comment.
 	jsonStart = regexp.MustCompile(`^\s*(//\s|/\*[\s*]|\{\s*(["}]|/[/*])|\[[\s\[]*(["\]]|/[/*]|\{\s*(["}]|/[/*])))`)
+	// jsonDumpStart matches the start of a dump as DumpWriter writes it.
+	jsonDumpStart = regexp.MustCompile(`^\{\s*"format":\s*"` + dumpFormatPrefix)
 	// envStart matches text whose first statement assigns a variable.
 	envStart = regexp.MustCompile(`^(\s*#.*[\r\n])*\s*(export\s+)?[\w.-]+[ \t]*=`)
 	// envVariant matches names such as .env.production. Some programs keep YAML under such a name.
@@ -57,6 +59,8 @@ func chooseSyntax(in io.Reader, o Options) (all io.Reader, _ string, _ error) {
 		return nil, "", errNotText
 	case o.Syntax != "":
 		return buffered, o.Syntax, nil
+	case jsonDumpStart.Match(start) && named == "yaml": // it may be too large for the next case
+		return buffered, "json", nil
 	case jsonStart.Match(start) && (named == "yaml" || named == "toml"):
 		data, err := io.ReadAll(buffered)
 		if json.Valid(data) {
