@@ -56,7 +56,7 @@ func (l *loader) deploy(ctx context.Context, s kvclient.Client, wanted *treefile
 		}
 		guards := p.Guards()
 		firstGuard = min(firstGuard, len(guards)-1)
-		err = apply(ctx, l.app, s, p.InOrder(), kvclient.ApplyOptions{Guards: guards[firstGuard:], MaySkip: l.maySkip})
+		err = l.applyPlan(ctx, s, p, guards[firstGuard:])
 		if err == nil {
 			l.app.Warnf("Made %s.", cli.Count(plan.Count(p.ByKey()), "change"))
 			return nil
@@ -73,6 +73,18 @@ func (l *loader) deploy(ctx context.Context, s kvclient.Client, wanted *treefile
 		time.Sleep(rand.N(maxRacePause)) //nolint:gosec // jitter
 	}
 	return fmt.Errorf("nothing was changed, because other clients keep writing to %s; run the command again", cli.Printable(treefile.Below(wanted.Root)))
+}
+
+// applyPlan makes the changes. With --plan it skips no key, because nobody has approved the plan without that key.
+func (l *loader) applyPlan(ctx context.Context, s kvclient.Client, p *plan.Plan, guards []kvclient.Guard) error {
+	if !l.flags.Changed("plan") {
+		return apply(ctx, l.app, s, p.InOrder(), kvclient.ApplyOptions{Guards: guards, MaySkip: l.maySkip})
+	}
+	_, err := applyAndReport(ctx, l.app, s, p.InOrder(), kvclient.ApplyOptions{Guards: guards})
+	if err != nil && worthRepeating(ctx, err) { // the rest has another ID
+		return fmt.Errorf("%w; review a new plan for the rest with --dry-run", err)
+	}
+	return err
 }
 
 // present shows a plan, and reports whether it is to be carried out.

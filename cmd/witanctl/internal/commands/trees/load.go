@@ -97,8 +97,9 @@ cluster, load writes nothing unless you add --renumber.
 
 A large file takes several batches, so it is not loaded atomically. load then
 prints the undo command that reverts all of them. If another client modifies a key
-meanwhile, load skips it, makes the other changes, and fails. With --if-unchanged,
-it stops at that key instead. Run the command again for the remaining changes.
+meanwhile, load skips it, makes the other changes, and fails. With --plan or
+--if-unchanged, it stops at that key's batch instead. Load the file again for the
+remaining changes.
 
 You can load a dump of either API into the other. v2 rejects a key that is not a
 clean path, or that also has keys below it. v3 skips empty directories with a
