@@ -13,8 +13,11 @@ const idBytes = 12
 
 // ID identifies the plan by its changes, with their old and new values. It does not depend on indexes, nor on the
 // directories that come and go with locks. changesKeys is false for a plan that has only such directories.
-func (p *Plan) ID() (id string, changesKeys bool) {
+//
+// The ID ends up in logs. Without a salt, their readers could confirm a guess of a short secret by planning it elsewhere.
+func (p *Plan) ID(salt string) (id string, changesKeys bool) {
 	hash := sha256.New()
+	hash.Write(appendText(nil, salt))
 	var b []byte
 	for c := range p.ByKey() {
 		if p.isIncidental(c) {

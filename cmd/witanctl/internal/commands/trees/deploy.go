@@ -35,6 +35,10 @@ func (l *loader) deploy(ctx context.Context, s kvclient.Client, wanted *treefile
 	if err != nil {
 		return err
 	}
+	clusterID, err := s.ClusterID(ctx)
+	if err != nil {
+		return err
+	}
 	var shown string // the ID of the last plan
 	var idleRaces, firstGuard int
 	for range maxAttempts {
@@ -42,7 +46,7 @@ func (l *loader) deploy(ctx context.Context, s kvclient.Client, wanted *treefile
 		if err != nil {
 			return err
 		}
-		id, changesKeys := p.ID()
+		id, changesKeys := p.ID(clusterID)
 		if id != shown || !changesKeys {
 			if id != shown && shown != "" {
 				l.app.Warnf("Another client has changed the keys meanwhile, so there is a new plan.")

@@ -87,6 +87,7 @@ changed DIR meanwhile, load plans again, but it never replaces a confirmed plan.
 
 --dry-run ends with the line "plan: ID". With --plan ID, load fails and writes
 nothing if its changes differ from those, unless there is nothing left to change.
+An ID is valid only for the cluster on which it was printed.
 Outside a terminal, load shows values only with --values or -o json.
 
 load never creates, changes or deletes the keys with which clients hold or await
