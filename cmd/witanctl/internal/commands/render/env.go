@@ -55,7 +55,9 @@ running. The keys of locks and elections are ignored. Without a command, print
 the variables in shell syntax, which load accepts as a .env file.
 
 With --separator, names are not converted to upper case. For example, --separator __
-turns PREFIX/Logging/LogLevel/Default into Logging__LogLevel__Default.
+turns PREFIX/Logging/LogLevel/Default into Logging__LogLevel__Default. If a name has
+characters that a shell rejects, as orders-db does, the command receives both that
+name and orders_db. The printed variables have only orders_db.
 
 Use --check to validate new variables before they are used. If the check fails,
 the command and the cache keep the old variables. If it fails at startup, a cache
@@ -127,6 +129,7 @@ func (e *envRun) run(ctx context.Context) error {
 		return err
 	}
 	if !e.command.Given() {
+		vars = vars.forShell()
 		return e.app.Result(vars, "%s", vars.script(cli.IsTerminal(e.app.Stdout)))
 	}
 	var following sync.WaitGroup

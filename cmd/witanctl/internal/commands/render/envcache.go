@@ -17,7 +17,6 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/util/durable"
 	"github.com/witan-kv/witan/internal/util/strictjson"
@@ -127,8 +126,10 @@ func loadEnvCache(path string, want envOrigin) (variables, time.Time, error) {
 			c.Dir, c.API, strings.Join(c.Endpoints, ","), describeNaming(c.Naming))
 	}
 	vars := variables{}
+	hasSeparator := strings.Contains(c.Naming, separatorMark)
 	for name, value := range c.Variables {
-		if name == "" || treefile.ShellName(name) != name { // a shell may evaluate it
+		isExact := hasSeparator && isEnvName(name)
+		if !isShellName(name) && !isExact {
 			return nil, time.Time{}, errNoEnvCache
 		}
 		vars[name] = string(value)
