@@ -36,6 +36,8 @@ func TestV3Scripts(t *testing.T) { runScripts(t, "v3/*", "--bcrypt-cost", "4") }
 // TestV3TreeScripts runs the commands for many keys on those of v3.
 func TestV3TreeScripts(t *testing.T) { runScripts(t, "v3trees/*", "--max-txn-ops", "8") }
 
+func TestRemovingEverything(t *testing.T) { runScripts(t, "everything") }
+
 func TestDrain(t *testing.T) { runScripts(t, "drain") }
 
 func TestServiceState(t *testing.T) { runScripts(t, "servicestate") }

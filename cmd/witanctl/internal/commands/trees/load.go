@@ -115,6 +115,7 @@ type loader struct {
 	flags            *pflag.FlagSet
 	overlays         []string
 	values, exitCode bool
+	all              bool   // --prune may apply to all keys
 	approved         string // the ID of the only plan that may be carried out, or ""
 }
 
@@ -144,6 +145,7 @@ func loadCommand(app *cli.App) *cobra.Command {
 	cmd.Flags().BoolVar(&l.exitCode, "exit-code", false, "with --dry-run, exit with 10 if there are changes")
 	cmd.Flags().BoolVar(&l.values, "values", false, "show values even if the output is not a terminal")
 	cmd.Flags().BoolVar(&l.prune, "prune", false, "also remove what is below DIR and not in the file")
+	cmd.Flags().BoolVar(&l.all, "all", false, "allow --prune with / as DIR; a dump of / does not need this")
 	cmd.Flags().BoolVar(&l.ifUnchanged, "if-unchanged", false, "fail rather than lose a value written since the dump was made")
 	cmd.Flags().BoolVar(&l.renumber, "renumber", false, "change the ids and positions below /queues and /topics, if they would not work in this cluster")
 	cmd.Flags().StringVar(&l.Syntax, "syntax", "", "`json`, jsonc, yaml, toml, properties or env (default: by the name, or else by the first characters)")
@@ -190,13 +192,16 @@ func (l *loader) load(ctx context.Context, s kvclient.Client, args []string) err
 		wanted, err = wanted.Moved(dir)
 	case file.Format == treefile.Plain:
 		err = fmt.Errorf("%s is not a dump, so say where it goes: witanctl load %s DIR", l.Name, cli.ShellQuote(l.Name))
-	case l.prune && !file.Format.HasRoot() && l.Layout == treefile.V3:
-		err = errors.New("the file does not say which keys were exported, so --prune needs a DIR")
 	case l.prune && !file.Format.HasRoot():
-		err = errors.New("the file does not say which keys were exported, so --prune needs a DIR; / removes all other keys of the cluster")
+		err = errors.New("the file does not say which keys were exported, so --prune needs a DIR")
 	}
 	if err != nil {
 		return err
+	}
+	// An unset variable in "/$DIR" must not remove everything. A dump of all keys is meant to replace them.
+	isFullDump := file.Format.HasRoot() && isTopLevel(file.Tree.Root)
+	if l.prune && isTopLevel(wanted.Root) && !isFullDump && !l.all {
+		return cli.Usagef("DIR is /, so --prune would remove all other keys; add --all if you mean that")
 	}
 	if file.Format != treefile.Plain && !file.Format.IsDump() {
 		l.app.Warnf("Reading %s as %s.", l.Name, file.Format)
@@ -204,6 +209,9 @@ func (l *loader) load(ctx context.Context, s kvclient.Client, args []string) err
 	warn(l.app, file)
 	return l.deploy(ctx, s, wanted)
 }
+
+// isTopLevel reports whether a root has all keys, or in v3 all that begin with a slash.
+func isTopLevel(root string) bool { return root == "" || root == "/" }
 
 func warn(app *cli.App, file *treefile.File) {
 	for _, warning := range file.Warnings {

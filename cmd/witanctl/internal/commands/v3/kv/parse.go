@@ -58,12 +58,12 @@ func parseCompare(line string) (none clientv3.Cmp, _ error) {
 }
 
 // parseRequest reads a line that is not empty, such as put key "a value".
-func parseRequest(line string) (none clientv3.Op, _ error) {
+func (s *txnScript) parseRequest(line string) (none clientv3.Op, _ error) {
 	words, err := splitWords(line)
 	if err != nil {
 		return none, err
 	}
-	r, known := map[string]request{"get": &getRequest{}, "put": &putRequest{}, "del": &delRequest{}}[words[0]]
+	r, known := map[string]request{"get": &getRequest{}, "put": &putRequest{}, "del": &delRequest{likeEtcdctl: s.likeEtcdctl}}[words[0]]
 	if !known {
 		return none, fmt.Errorf("%.80q is no request; give get, put or del", words[0])
 	}

@@ -37,7 +37,7 @@ double quotes, you can use Go escape sequences such as \n and \xff.`,
 			if err := errors.Join(output.Reject(app, cli.FormatTable), app.AskCredentials(cmd.Context())); err != nil {
 				return err
 			}
-			script := txnScript{in: bufio.NewReader(app.Stdin), prompts: io.Discard}
+			script := txnScript{in: bufio.NewReader(app.Stdin), prompts: io.Discard, likeEtcdctl: app.IsEtcdctl()}
 			if interactive {
 				script.prompts = app.Stdout
 			} else if cli.IsTerminal(app.Stdin) {
@@ -65,6 +65,8 @@ type txnScript struct {
 	prompts io.Writer
 	line    int // the number of the last line that was read
 
+	likeEtcdctl bool // see delRequest
+
 	compares         []clientv3.Cmp
 	success, failure []clientv3.Op
 }
@@ -73,10 +75,10 @@ func (s *txnScript) read() (err error) {
 	if s.compares, err = readList(s, "compares", parseCompare); err != nil {
 		return err
 	}
-	if s.success, err = readList(s, "success requests (get, put, del)", parseRequest); err != nil {
+	if s.success, err = readList(s, "success requests (get, put, del)", s.parseRequest); err != nil {
 		return err
 	}
-	s.failure, err = readList(s, "failure requests (get, put, del)", parseRequest)
+	s.failure, err = readList(s, "failure requests (get, put, del)", s.parseRequest)
 	return err
 }
 

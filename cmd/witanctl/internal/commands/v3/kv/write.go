@@ -82,16 +82,19 @@ func (p *putRequest) run(cmd *cobra.Command, app *cli.App, args []string) error 
 }
 
 type delRequest struct {
-	rangeFlags      cli.V3Range
-	prevKV, isRange bool
+	rangeFlags           cli.V3Range
+	prevKV, isRange, all bool
+	likeEtcdctl          bool // an empty prefix needs no --all
 }
 
 func delCommand(app *cli.App) *cobra.Command {
 	var d delRequest
 	cmd := &cobra.Command{
-		Use:     "del KEY [RANGE_END]",
-		Short:   "Remove a v3 key or a range of keys",
-		Long:    "Remove a v3 key, or all keys from KEY up to but not including RANGE_END, and print the number of keys removed.",
+		Use:   "del KEY [RANGE_END]",
+		Short: "Remove a v3 key or a range of keys",
+		Long: `Remove a v3 key, or all keys from KEY up to but not including RANGE_END, and print
+the number of keys removed. An empty KEY with --prefix or --from-key selects all
+keys, so it needs --all, except under the name etcdctl.`,
 		Example: "  witanctl del greeting\n  witanctl del --prefix /app/",
 		RunE:    func(cmd *cobra.Command, args []string) error { return d.run(cmd, app, args) },
 	}
@@ -102,11 +105,19 @@ func delCommand(app *cli.App) *cobra.Command {
 func (d *delRequest) bind(flags *pflag.FlagSet) {
 	d.rangeFlags.Bind(flags)
 	flags.BoolVar(&d.prevKV, "prev-kv", false, "also print the removed keys and values")
+	flags.BoolVar(&d.all, "all", false, "confirm that an empty KEY is meant to remove all keys")
 	flags.BoolVar(&d.isRange, "range", false, "confirm that you want to remove a range; otherwise, on a terminal, RANGE_END causes a warning and a two-second pause for Ctrl-C")
 }
 
 func (d *delRequest) op(args []string) (clientv3.Op, error) {
 	key, end, err := d.rangeFlags.Range(args)
+	switch selectsAll := key == "\x00" && end == "\x00"; {
+	case err != nil:
+	case selectsAll && !d.all && !d.likeEtcdctl: // an unset shell variable must not mean "everything"
+		err = cli.BadArgsf("the key is empty, so this would remove all keys; add --all if you mean that")
+	case d.all && !selectsAll:
+		err = cli.BadArgsf("--all is only for removing all keys, as in: del --prefix '' --all")
+	}
 	opts := []clientv3.OpOption{clientv3.WithRange(end)}
 	if d.prevKV {
 		opts = append(opts, clientv3.WithPrevKV())
@@ -115,6 +126,7 @@ func (d *delRequest) op(args []string) (clientv3.Op, error) {
 }
 
 func (d *delRequest) run(cmd *cobra.Command, app *cli.App, args []string) error {
+	d.likeEtcdctl = app.IsEtcdctl()
 	op, err := d.op(args)
 	if err != nil {
 		return err
