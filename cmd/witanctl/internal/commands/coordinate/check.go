@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/url"
 	"strings"
 	"sync"
 	"syscall"
@@ -192,7 +193,8 @@ func (c *healthCheck) probe(ctx context.Context) (output string, err error) {
 		}
 		return "", conn.Close()
 	case "http", "https":
-		return c.probeHTTP(ctx)
+		output, err = c.probeHTTP(ctx)
+		return output, redactURL(err)
 	}
 	var printed tail
 	err = child.Shell(ctx, c.target, c.timeout, &printed)
@@ -224,6 +226,20 @@ func (c *healthCheck) probeHTTP(ctx context.Context) (output string, err error) 
 	}
 	body, _ := io.ReadAll(io.LimitReader(resp.Body, service.MaxOutputBytes)) // the status has decided
 	return service.LastOutput(string(body)), statusError(resp.StatusCode)
+}
+
+// redactURL removes the parts of a URL that may have a token from the error of a request.
+func redactURL(err error) error {
+	failed, ok := errors.AsType[*url.Error](err)
+	if !ok {
+		return err
+	}
+	u, invalid := url.Parse(failed.URL)
+	if invalid != nil { // its text quotes parts of the URL
+		return errors.New("the URL is not valid")
+	}
+	public := url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}
+	return &url.Error{Op: failed.Op, URL: public.String(), Err: failed.Err}
 }
 
 // tail keeps the end of a command's output. A process that the command has left behind may still write to it.

@@ -73,6 +73,29 @@ func TestHTTPSChecks(t *testing.T) {
 	}
 }
 
+func TestFailedCheckQuotesNoToken(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/moved" {
+			http.Redirect(w, r, "/health?token=secret", http.StatusFound)
+			return
+		}
+		panic(http.ErrAbortHandler)
+	}))
+	defer server.Close()
+	host := server.Listener.Addr().String()
+	for target, want := range map[string]string{
+		"http://secret:secret@" + host + "/health?token=secret#secret": server.URL + "/health",
+		server.URL + "/moved":            "/health",
+		server.URL + "/%zz?token=secret": "not valid",
+	} {
+		check := healthCheck{target: target, timeout: time.Minute}
+		_, err := check.probe(t.Context())
+		if err == nil || strings.Contains(err.Error(), "secret") || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", target, err, want)
+		}
+	}
+}
+
 func TestSampleOfThePackages(t *testing.T) {
 	sample, err := os.ReadFile("../../../../../deployments/packages/services.yaml")
 	if err != nil {

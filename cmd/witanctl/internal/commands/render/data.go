@@ -13,6 +13,8 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
+var errManyDocuments = errors.New("the text has more than one YAML document")
+
 // plainFloat is a float64 that prints without an exponent: 2592000, not 2.592e+06.
 // Comparisons and printf treat it as they treat confd's float64.
 type plainFloat float64
@@ -46,6 +48,8 @@ func number(f float64) any {
 	}
 	return f
 }
+
+func parseInt(s string) (int, error) { return strconv.Atoi(cmp.Or(s, "0")) }
 
 func parseFloat(s string) (any, error) {
 	f, err := strconv.ParseFloat(cmp.Or(s, "0"), 64)
@@ -104,7 +108,7 @@ func parseYAML[T any](text string) (value T, _ error) {
 			return value, err
 		case document == nil:
 		case found:
-			return value, errors.New("the text has more than one YAML document")
+			return value, errManyDocuments
 		default:
 			value, _ = withNumbers(*document).(T)
 			found = true

@@ -67,6 +67,35 @@ func TestFunctions(t *testing.T) {
 	}
 }
 
+func TestErrorsQuoteNoValue(t *testing.T) {
+	r := resource{Src: filepath.Join(t.TempDir(), "t")}
+	for _, tt := range []struct{ action, value, want string }{
+		{`atoi $v`, "secret", "not an integer"},
+		{`parseInt $v`, "47114711471147114711", "out of range"},
+		{`parseFloat $v`, "secret", "not a number"},
+		{`parseBool $v`, "secret", "not true or false"},
+		{`parseYAML $v`, "a: 1\nb: *secret", "not valid YAML (line 2, column 4)"},
+		{`parseYAML $v`, "a: !!int secret", "not valid YAML"},
+		{`parseYAML $v`, "secret: 1\nsecret: 2", "(line 2, column 1)"},
+		{`parseYAML $v`, "a: 1\n---\nb: secret", "more than one"},
+		{`parseYAMLArray $v`, "secret", "not a YAML list"},
+		{`json $v`, `{"a": secret}`, "not a JSON object (byte 7)"},
+		{`jsonArray $v`, "4711", "not a JSON array"},
+		{`range $v}}{{end`, "a\nsecret", "range can't iterate"},
+		{`eq (json $v) (json $v)`, `{"a": "secret"}`, "non-comparable"},
+	} {
+		if err := os.WriteFile(r.Src, []byte("{{$v := getv `/v`}}\n{{"+tt.action+"}}"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, err := r.render(t.Context(), map[string]string{"/v": tt.value})
+		got := fmt.Sprint(err)
+		quotes := strings.Contains(got, "secret") || strings.Contains(got, "4711")
+		if quotes || !strings.Contains(got, "t:2:") || !strings.Contains(got, tt.want) {
+			t.Errorf("%s of %q: got %q, want %q", tt.action, tt.value, got, tt.want)
+		}
+	}
+}
+
 func TestFunctionsAreDocumented(t *testing.T) {
 	page, err := os.ReadFile("../../../../../docs/templates.md")
 	if err != nil {

@@ -66,10 +66,14 @@ func (r resource) render(ctx context.Context, values map[string]string) ([]byte,
 		return nil, err
 	}
 	var out bytes.Buffer
-	if err = t.Execute(&out, noData{}); err != nil && strings.Contains(err.Error(), fmt.Sprintf("%T", noData{})) {
-		err = fmt.Errorf(`%w; keys are read with functions, such as {{getv "/db/host"}}`, err)
+	switch err := t.Execute(&out, noData{}); {
+	case err == nil:
+		return out.Bytes(), nil
+	case strings.Contains(err.Error(), fmt.Sprintf("%T", noData{})):
+		return nil, fmt.Errorf(`%w; keys are read with functions, such as {{getv "/db/host"}}`, err)
+	default:
+		return nil, redactExecError(err)
 	}
-	return out.Bytes(), err
 }
 
 // resolve makes the paths of a resource from a file relative to the given directories.
