@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/rogpeppe/go-internal/diff"
+	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
@@ -19,14 +20,19 @@ import (
 )
 
 // printChanges prints changes, each marked with +, - or ~.
-func printChanges(ctx context.Context, app *cli.App, changes iter.Seq[undo.Step]) error {
-	return cli.Interruptible(ctx, func() error { return writeChanges(app, changes, changeStyle{}) })
+func printChanges(ctx context.Context, app *cli.App, changes iter.Seq[undo.Step], style changeStyle) error {
+	return cli.Interruptible(ctx, func() error { return writeChanges(app, changes, style) })
 }
 
-// changeStyle has what load prints differently.
+// changeStyle says how changes are printed. By default, only a terminal and JSON get the values, because other output
+// ends up in the logs of pipelines.
 type changeStyle struct {
-	hideValues bool   // except in JSON
-	plan       string // the ID for JSON, or ""
+	values bool   // print them anywhere
+	plan   string // the ID for JSON, or ""
+}
+
+func (s *changeStyle) bind(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&s.values, "values", false, "show values even if the output is not a terminal")
 }
 
 // plannedChange is the JSON of a change.
@@ -37,11 +43,12 @@ type plannedChange struct {
 }
 
 func writeChanges(app *cli.App, changes iter.Seq[undo.Step], style changeStyle) error {
+	hideValues := !style.values && !cli.IsTerminal(app.Stdout)
 	describe := func(n *treefile.Node) string {
 		switch {
 		case n.Dir:
 			return cli.Printable(n.Key + "/")
-		case style.hideValues:
+		case hideValues:
 			return cli.Printable(n.Key)
 		}
 		return cli.Printable(n.Key) + " = " + preview(app, n.Value)
@@ -57,7 +64,7 @@ func writeChanges(app *cli.App, changes iter.Seq[undo.Step], style changeStyle) 
 			fmt.Fprintln(out, app.Paint(cli.Green, "+ "+describe(c.New)+ttlNote(c)))
 		case c.New == nil:
 			fmt.Fprintln(out, app.Paint(cli.Red, "- "+describe(c.Old)))
-		case c.Old.Value == c.New.Value, style.hideValues:
+		case c.Old.Value == c.New.Value, hideValues:
 			fmt.Fprintln(out, app.Paint(cli.Yellow, "~ "+describe(c.New)+ttlNote(c)))
 		case isLongText(c.Old.Value + c.New.Value):
 			fmt.Fprintln(out, app.Paint(cli.Yellow, "~ "+cli.Printable(c.Key())+ttlNote(c)))

@@ -22,6 +22,7 @@ import (
 type copier struct {
 	app                                       *cli.App
 	move, recursive, force, dryRun, nonAtomic bool
+	style                                     changeStyle
 }
 
 func cpCommand(app *cli.App) *cobra.Command {
@@ -65,6 +66,7 @@ func (p *copier) bind(cmd *cobra.Command) *cobra.Command {
 	cmd.Args, cmd.ValidArgsFunction, cmd.RunE = cobra.ExactArgs(2), p.app.CompleteKeys(2), withSpace(p.app, p.run)
 	cmd.Flags().BoolVarP(&p.force, "force", "f", false, "overwrite existing keys that have a different value")
 	cmd.Flags().BoolVarP(&p.dryRun, "dry-run", "n", false, "show the changes without applying them")
+	p.style.bind(cmd)
 	return cmd
 }
 
@@ -105,9 +107,9 @@ func (p *copier) run(ctx context.Context, s kvclient.Client, args []string) erro
 	changes := concat(writes.InOrder(), removals.InOrder())
 	switch {
 	case p.dryRun && from < to:
-		return printChanges(ctx, p.app, concat(removals.ByKey(), writes.ByKey()))
+		return printChanges(ctx, p.app, concat(removals.ByKey(), writes.ByKey()), p.style)
 	case p.dryRun:
-		return printChanges(ctx, p.app, concat(writes.ByKey(), removals.ByKey()))
+		return printChanges(ctx, p.app, concat(writes.ByKey(), removals.ByKey()), p.style)
 	case p.nonAtomic:
 		// A move that skipped a write would remove the only copy of that value.
 		return apply(ctx, p.app, s, changes, kvclient.ApplyOptions{MaySkip: func(c undo.Step) bool { return !p.move || c.New == nil }})

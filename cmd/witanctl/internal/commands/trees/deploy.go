@@ -132,7 +132,7 @@ func (l *loader) present(ctx context.Context, p *plan.Plan, id string, changesKe
 // so that every line remains a change.
 func (l *loader) printPlan(p *plan.Plan, hasChanges bool, id string) error {
 	if hasChanges && !l.quiet {
-		style := changeStyle{hideValues: !l.values && !cli.IsTerminal(l.app.Stdout), plan: id}
+		style := changeStyle{values: l.style.values, plan: id}
 		if err := writeChanges(l.app, p.ByKey(), style); err != nil {
 			return err
 		}

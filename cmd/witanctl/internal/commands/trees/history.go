@@ -153,7 +153,7 @@ have been lost, diff shows the other keys and exits with status 4.
 			p := plan.Replace(states[0], states[1])
 			p.LeaveUnknown(states[:]...)
 			warnOfUnknown(app, "left out", states[:]...)
-			return cmp.Or(printChanges(ctx, app, p.ByKey()), failIfUnknown(app, "diff", states[:]...))
+			return cmp.Or(printChanges(ctx, app, p.ByKey(), changeStyle{values: true}), failIfUnknown(app, "diff", states[:]...))
 		}),
 	}
 }

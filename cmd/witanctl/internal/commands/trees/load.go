@@ -112,11 +112,11 @@ type loader struct {
 	review
 	treefile.Options
 
-	flags            *pflag.FlagSet
-	overlays         []string
-	values, exitCode bool
-	all              bool   // --prune may apply to all keys
-	approved         string // the ID of the only plan that may be carried out, or ""
+	flags    *pflag.FlagSet
+	overlays []string
+	exitCode bool
+	all      bool   // --prune may apply to all keys
+	approved string // the ID of the only plan that may be carried out, or ""
 }
 
 func loadCommand(app *cli.App) *cobra.Command {
@@ -143,7 +143,6 @@ func loadCommand(app *cli.App) *cobra.Command {
 	cmd.Flags().StringArrayVar(&l.overlays, "overlay", nil, "merge this `file` over FILE; may be repeated, and the last one wins")
 	cmd.Flags().StringVar(&l.approved, "plan", "", "write only if the plan has this `ID`, which --dry-run prints")
 	cmd.Flags().BoolVar(&l.exitCode, "exit-code", false, "with --dry-run, exit with 10 if there are changes")
-	cmd.Flags().BoolVar(&l.values, "values", false, "show values even if the output is not a terminal")
 	cmd.Flags().BoolVar(&l.prune, "prune", false, "also remove what is below DIR and not in the file")
 	cmd.Flags().BoolVar(&l.all, "all", false, "allow --prune with / as DIR; a dump of / does not need this")
 	cmd.Flags().BoolVar(&l.ifUnchanged, "if-unchanged", false, "fail rather than lose a value written since the dump was made")

@@ -29,6 +29,7 @@ type review struct {
 	touchContenders           bool // the keys of locks and elections are changed like any other
 	unedited                  bool // the nodes are as a cluster had them, so a job with another value is another job
 
+	style  changeStyle
 	spared []string // directories whose queues and topics are left alone
 
 	// write makes the confirmed changes, in place of apply.
@@ -39,6 +40,7 @@ func (r *review) bind(cmd *cobra.Command) {
 	cmd.Flags().BoolVarP(&r.dryRun, "dry-run", "n", false, "show the changes without making them")
 	cmd.Flags().BoolVarP(&r.yes, "yes", "y", false, "do not ask for confirmation")
 	cmd.Flags().BoolVarP(&r.quiet, "quiet", "q", false, "do not show the changes")
+	r.style.bind(cmd)
 }
 
 func (r *review) run(ctx context.Context, s kvclient.Client, wanted *treefile.Tree) error {
@@ -136,7 +138,7 @@ func (r *review) carryOut(ctx context.Context, s kvclient.Client, p changeSet) (
 		return nil
 	}
 	if !r.quiet {
-		if err := printChanges(ctx, r.app, p.ByKey()); err != nil {
+		if err := printChanges(ctx, r.app, p.ByKey(), r.style); err != nil {
 			return err
 		}
 	}
