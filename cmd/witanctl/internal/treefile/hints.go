@@ -1,6 +1,20 @@
 package treefile
 
-import "strings"
+import (
+	"regexp"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+)
+
+var nameAndNoBreakSpace = regexp.MustCompile(`^[\w.-]+:\x{a0}`)
+
+// isPastedEntry reports whether the text on the lines below a name is a map but for a no-break space. YAML reads that
+// as one value, which would replace the whole map of an earlier layer.
+func isPastedEntry(name, content *yaml.Node) bool {
+	isPlainText := content.Kind == yaml.ScalarNode && content.Style == 0
+	return isPlainText && content.Line > name.Line && nameAndNoBreakSpace.MatchString(content.Value)
+}
 
 // pasteHint returns a suffix for a syntax error in a line, if pasting has left something there that the parsers do
 // not name. It also looks at the line before, because YAML often notices an error one line late.

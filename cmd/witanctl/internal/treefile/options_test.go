@@ -181,6 +181,8 @@ func TestErrorsNamePastedCharacters(t *testing.T) {
 		{input: "a.toml|```toml\na = 1", err: "code fence"},
 		{input: "a.toml|a =\u00a01", err: "no-break space"},
 		{input: "a.yml|a:\n  b:\u00a01\n  c: 2", err: "no-break space"},
+		{input: "a.yml|a:\n  b:\u00a0secret", err: "line 2: a no-break space"},
+		{input: "a.yml|a: b:\u00a01\nc:\n  'd:\u00a02'", want: "/a=b:\u00a01 /c=d:\u00a02"},
 		{input: "a.yml|a:\n\tb: 1", err: "not tabs"},
 	})
 }

@@ -114,6 +114,8 @@ func (r *yamlReader) eachEntry(n *yaml.Node, visit visitor) error {
 		name, err := nameOf(entry[0], n.Style&yaml.FlowStyle != 0)
 		switch {
 		case err != nil:
+		case isPastedEntry(entry[0], entry[1]):
+			err = errorAt(entry[1].Line, "a no-break space (U+00A0) follows the colon; replace it with a space, or quote the value")
 		case !isMergeKey(entry[0]):
 			if merge != nil || len(names) < maxNamesBeforeMerge {
 				names = append(names, name)
