@@ -2,6 +2,7 @@ package treefile
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -31,6 +32,7 @@ type Options struct {
 
 	encoding encoding.Encoding // nil unless SetEncoding was called
 	isLayer  bool              // see ParseLayer
+	maxAhead int               // 0 for cli.MaxInputBytes; tests lower it
 }
 
 // File is what a file holds.
@@ -95,7 +97,7 @@ func Parse(in io.Reader, o Options) (*File, error) {
 
 func parse(in io.Reader, o Options, pieceBytes int) (*File, error) {
 	l := &loader{Options: o, lists: flatten.Lists{}}
-	l.input.in = in
+	l.input = readAhead{in: in, limit: cmp.Or(o.maxAhead, cli.MaxInputBytes)}
 	in, err := l.toUTF8(&l.input)
 	if err != nil {
 		return nil, err

@@ -14,6 +14,7 @@ var errTooLarge = fmt.Errorf("%w; only JSON and YAML with many keys may be large
 // This is the whole file for most syntaxes, whereas JSON and YAML may be of any size.
 type readAhead struct {
 	in        io.Reader
+	limit     int
 	pending   int  // bytes since the last key
 	unlimited bool // a dump must open, whatever the size of its values
 }
@@ -22,7 +23,7 @@ type readAhead struct {
 func (r *readAhead) Read(p []byte) (int, error) {
 	n, err := r.in.Read(p)
 	r.pending += n
-	if r.pending > cli.MaxInputBytes && !r.unlimited {
+	if r.pending > r.limit && !r.unlimited {
 		return 0, errTooLarge
 	}
 	return n, err

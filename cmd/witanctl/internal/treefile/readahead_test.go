@@ -9,15 +9,15 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 )
 
+const testMaxAhead = 1 << 20
+
 func TestHugeFilesAreRefused(t *testing.T) {
-	filler := bytes.Repeat([]byte("a"), cli.MaxInputBytes)
+	filler := bytes.Repeat([]byte("a"), testMaxAhead)
 	for name, start := range map[string]string{"a.env": "A=", "a.json": `{"a": "`, "a.yaml": "a: ", "b.yaml": `{"a": "`} {
 		in := io.MultiReader(strings.NewReader(start), bytes.NewReader(filler))
-		if _, err := Parse(in, Options{Name: name}); !errors.Is(err, errTooLarge) {
+		if _, err := Parse(in, Options{Name: name, maxAhead: testMaxAhead}); !errors.Is(err, errTooLarge) {
 			t.Errorf("%s: %.200v", name, err)
 		}
 	}
@@ -25,7 +25,7 @@ func TestHugeFilesAreRefused(t *testing.T) {
 
 func TestLargeFilesWithManyKeysLoad(t *testing.T) {
 	const keys = 65
-	value := strings.Repeat("a", cli.MaxInputBytes/(keys-1))
+	value := strings.Repeat("a", testMaxAhead/(keys-1))
 	for name, parts := range map[string][3]string{
 		"plain.json": {`{`, `"%d": "%s",`, `"last": 1}`},
 		"dump.yaml":  {`{"format": "witan-dump/1", "root": "/", "nodes": [`, `{"key": "/%d", "value": "%s"},`, `{"key": "/last"}], "index": 1}`},
@@ -34,7 +34,7 @@ func TestLargeFilesWithManyKeysLoad(t *testing.T) {
 		for i := range keys {
 			text = fmt.Appendf(text, parts[1], i, value)
 		}
-		file, err := Parse(bytes.NewReader(append(text, parts[2]...)), Options{Name: name})
+		file, err := Parse(bytes.NewReader(append(text, parts[2]...)), Options{Name: name, maxAhead: testMaxAhead})
 		if err != nil || file.Tree.Len() != keys+1 {
 			t.Errorf("%s: %.200v", name, err)
 		}
