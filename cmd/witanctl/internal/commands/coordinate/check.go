@@ -225,7 +225,11 @@ func (c *healthCheck) probeHTTP(ctx context.Context) (output string, err error) 
 		return "", nil
 	}
 	body, _ := io.ReadAll(io.LimitReader(resp.Body, service.MaxOutputBytes)) // the status has decided
-	return service.LastOutput(string(body)), statusError(resp.StatusCode)
+	output = string(body)
+	if query := resp.Request.URL.RawQuery; query != "" { // an error page may repeat the URL with its token
+		output = strings.ReplaceAll(output, "?"+query, "")
+	}
+	return service.LastOutput(output), statusError(resp.StatusCode)
 }
 
 // redactURL removes the parts of a URL that may have a token from the error of a request.

@@ -75,23 +75,30 @@ func TestHTTPSChecks(t *testing.T) {
 
 func TestFailedCheckQuotesNoToken(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/moved" {
+		switch r.URL.Path {
+		case "/moved":
 			http.Redirect(w, r, "/health?token=secret", http.StatusFound)
-			return
+		case "/echo":
+			http.Error(w, "no route for "+r.RequestURI, http.StatusNotFound)
+		default:
+			panic(http.ErrAbortHandler)
 		}
-		panic(http.ErrAbortHandler)
 	}))
 	defer server.Close()
 	host := server.Listener.Addr().String()
 	for target, want := range map[string]string{
 		"http://secret:secret@" + host + "/health?token=secret#secret": server.URL + "/health",
-		server.URL + "/moved":            "/health",
-		server.URL + "/%zz?token=secret": "not valid",
+		server.URL + "/moved":             "/health",
+		server.URL + "/echo?token=secret": "no route for /echo",
+		server.URL + "/%zz?token=secret":  "not valid",
 	} {
 		check := healthCheck{target: target, timeout: time.Minute}
-		_, err := check.probe(t.Context())
-		if err == nil || strings.Contains(err.Error(), "secret") || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: got %v, want %q", target, err, want)
+		output, err := check.probe(t.Context())
+		if err == nil {
+			t.Fatalf("%s passes", target)
+		}
+		if logged := err.Error() + output; strings.Contains(logged, "secret") || !strings.Contains(logged, want) {
+			t.Errorf("%s: got %q, want %q", target, logged, want)
 		}
 	}
 }
