@@ -31,6 +31,25 @@ var idsAboveIndex = decision{
 	"has an ID above the cluster's index",
 }
 
+var (
+	valuesHidden = decision{
+		"Outside a terminal, 0.12.0's undo, rollback and restore printed passwords into the logs of pipelines.",
+		"print values only with `--values`",
+	}
+	referencesRefused = decision{
+		"0.12.0 stored ${NAME} in a .env file as text, so the program got a wrong setting.",
+		"`--expand=false`",
+	}
+	deleteNeedsAll = decision{
+		"With an unset variable as the prefix, 0.12.0's del removed all keys.",
+		"add `--all`",
+	}
+	saltedPlanID = decision{
+		"0.12.0's plan ID let the readers of a log confirm a guessed secret.",
+		"valid only on the cluster",
+	}
+)
+
 // differences is the whole list. A row that no longer applies fails the test of its file.
 var differences = []difference{
 	{"b35bae42", "keyed.txt", 10, ` GET /v2/auth/enable: 200 {"enabled":true}`, usersInForce},
@@ -42,6 +61,45 @@ var differences = []difference{
 	{"321c98b8", "testdata/restore.txtar", 8, "no match for", idsAboveIndex},
 	{"321c98b8", "testdata/restore.txtar", 10, "unexpected command failure", idsAboveIndex},
 	{"321c98b8", "testdata/restore.txtar", 11, "no match for", idsAboveIndex},
+
+	{"321c98b8", "testdata/script/undowhole.txtar", 45, "command failure", deleteNeedsAll},
+	{"321c98b8", "testdata/script/undowhole.txtar", 49, "no match", deleteNeedsAll},
+	{"321c98b8", "testdata/script/settingsfiles.txtar", 2, "command failure", referencesRefused},
+	{"321c98b8", "testdata/script/settingsfiles.txtar", 3, "no match", referencesRefused},
+	{"321c98b8", "testdata/script/settingsfiles.txtar", 4, "command failure", referencesRefused},
+	{"321c98b8", "testdata/script/settingsfiles.txtar", 5, "no match", referencesRefused},
+	{"321c98b8", "testdata/script/settingsfiles.txtar", 7, "command failure", referencesRefused},
+	{"321c98b8", "testdata/script/settingsfiles.txtar", 8, "command failure", referencesRefused},
+	{"321c98b8", "testdata/script/settingsfiles.txtar", 9, "no match", referencesRefused},
+	{"321c98b8", "testdata/v3trees/changesjson.txtar", 4, "differ", saltedPlanID},
+	{"321c98b8", "testdata/v3trees/changesjson.txtar", 8, "differ", saltedPlanID},
+	{"321c98b8", "testdata/etcd.txtar", 53, "no match", valuesHidden},
+	{"321c98b8", "testdata/restore.txtar", 22, "no match", valuesHidden},
+	{"321c98b8", "testdata/script/times.txtar", 30, "differ", valuesHidden},
+	{"321c98b8", "testdata/script/times.txtar", 94, "no match", valuesHidden},
+	{"321c98b8", "testdata/script/undo.txtar", 38, "differ", valuesHidden},
+	{"321c98b8", "testdata/script/undo.txtar", 40, "differ", valuesHidden},
+	{"321c98b8", "testdata/script/undo.txtar", 53, "no match", valuesHidden},
+	{"321c98b8", "testdata/script/undo.txtar", 78, "no match", valuesHidden},
+	{"321c98b8", "testdata/script/undo.txtar", 81, "no match", valuesHidden},
+	{"321c98b8", "testdata/script/undo.txtar", 97, "no match", valuesHidden},
+	{"321c98b8", "testdata/script/undo.txtar", 110, "no match", valuesHidden},
+	{"321c98b8", "testdata/script/undo.txtar", 123, "differ", valuesHidden},
+	{"321c98b8", "testdata/script/undo.txtar", 142, "no match", valuesHidden},
+	{"321c98b8", "testdata/script/undo.txtar", 144, "no match", valuesHidden},
+	{"321c98b8", "testdata/script/undomoves.txtar", 2, "command failure", valuesHidden},
+	{"321c98b8", "testdata/script/undomoves.txtar", 3, "command failure", valuesHidden},
+	{"321c98b8", "testdata/script/undoqueues.txtar", 17, "differ", valuesHidden},
+	{"321c98b8", "testdata/script/undoqueues.txtar", 20, "differ", valuesHidden},
+	{"321c98b8", "testdata/script/undoqueues.txtar", 26, "no match", valuesHidden},
+	{"321c98b8", "testdata/script/undoqueues.txtar", 27, "no match", valuesHidden},
+	{"321c98b8", "testdata/script/undosafely.txtar", 13, "no match", valuesHidden},
+	{"321c98b8", "testdata/script/undosettings.txtar", 28, "differ", valuesHidden},
+	{"321c98b8", "testdata/script/undosettings.txtar", 31, "differ", valuesHidden},
+	{"321c98b8", "testdata/script/undosettings.txtar", 38, "differ", valuesHidden},
+	{"321c98b8", "testdata/script/undowhole.txtar", 25, "no match", valuesHidden},
+	{"321c98b8", "testdata/unfinished.txtar", 27, "no match", valuesHidden},
+	{"321c98b8", "testdata/v3trees/load.txtar", 65, "no match", valuesHidden},
 }
 
 func TestDifferencesAreExplained(t *testing.T) {
