@@ -28,6 +28,9 @@ func TestJoinThroughAnAlias(t *testing.T) {
 				first.InitialCluster = first.InitialCluster[:1]
 				first.ListenPeerURLs = append(first.ListenPeerURLs, "http://"+c.Host(0).IP()+":2390")
 				mustRestore(t, first, backupWithOldKey(t))
+				if tc.mode == cluster.JoinOnly { // a cluster key is on both sides
+					first.Join = cluster.JoinOnly
+				}
 				c.Restart(0)
 				simtest.Of(t).SetRecord("balancer.test", simtest.Record{Host: c.Host(0)})
 

@@ -55,7 +55,8 @@ type Config struct {
 	DataDir string // made with mode 0700 if missing
 	Token   string // --initial-cluster-token, part of the ids
 
-	// InitialCluster and Join are used only while the data directory is empty.
+	// InitialCluster and Join say how a member with an empty data directory starts. With JoinAuto and JoinOnly,
+	// a running member also lets others add themselves.
 	InitialCluster []Peer
 	Join           JoinMode // "" is JoinNew
 	// ReplaceLostSelf applies to JoinAuto and JoinOnly. If the cluster knows this member but its data is gone,

@@ -49,7 +49,7 @@ func TestJoinOverSlowNetwork(t *testing.T) {
 	simtest.Run(t, func(t *testing.T) {
 		c := prepareDistant(t, 2, 1050*time.Millisecond, 500*time.Millisecond, 10*time.Second)
 		c.Config(0).InitialCluster = c.Config(0).InitialCluster[:1]
-		c.Config(1).Join = cluster.JoinAuto
+		c.Config(0).Join, c.Config(1).Join = cluster.JoinAuto, cluster.JoinAuto
 		c.Restart(0)
 		c.Restart(1)
 		if got, want := c.Nodes[1].ClusterID(), c.Nodes[0].ClusterID(); got != want {

@@ -52,6 +52,7 @@ func TestInterruptedReplacementKeepsALearner(t *testing.T) {
 		c.Stop(0)
 		c.Host(0).SlowDisk(0)
 		c.PutData(1, "")
+		c.Config(0).Join = cluster.JoinAuto // lets the removed member add itself below
 		c.Restart(0, 1)
 		isLearner := func(m cluster.Member) bool { return m.IsLearner }
 		if !slices.ContainsFunc(c.Nodes[0].Members(), isLearner) {

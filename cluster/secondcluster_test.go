@@ -89,6 +89,7 @@ func TestTokenDecidesWhoJoins(t *testing.T) {
 				c := clustertest.Prepare(t, clustertest.Options{Members: 2})
 				first, joiner := c.Config(0), c.Config(1)
 				first.InitialCluster, first.Token = first.InitialCluster[:1], tc.clusters
+				first.Join = cluster.JoinAuto
 				joiner.Join, joiner.Token = cluster.JoinAuto, tc.joiners
 				c.Restart(0)
 				if tc.added {

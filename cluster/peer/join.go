@@ -46,6 +46,9 @@ type JoinRequest struct {
 	Instance uint64   `json:"instance,string"`   // of its data directory
 	Add      bool     `json:"add,omitempty"`     // add the member if there is none
 	Replace  bool     `json:"replace,omitempty"` // replace the member if it has lost its data
+	// SharesToken says that the process and the cluster have the same token, and that it is not the default. The
+	// process finds that out, because a member that was added later may not know the token.
+	SharesToken bool `json:"sharesToken,omitempty"`
 	// Nonce, unless it is 0, is the member id that the process shows on its WaitingServer. The cluster
 	// then changes nothing until it has found that process at PeerURLs.
 	Nonce uint64 `json:"nonce,omitempty,string"`

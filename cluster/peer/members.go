@@ -21,6 +21,7 @@ const (
 	headerInSync    = "X-Witan-In-Sync"
 	headerDisputed  = "X-Witan-Disputed"
 	headerUnused    = "X-Witan-Unused"
+	headerAdmitsAll = "X-Witan-Admits-All"
 	headerTokenHash = "X-Witan-Token-Hash" //nolint:gosec // the name of a header
 )
 
@@ -59,6 +60,7 @@ type Description struct {
 	Disputed bool // see Info.Disputed
 	Unused   bool // see Info.Unused
 
+	AdmitsAll bool   // see Info.AdmitsAll
 	TokenHash uint64 // see Info.TokenHash
 	Supported int    // see Release.Supported
 }
@@ -83,6 +85,7 @@ func (d Dialer) readDescription(resp *http.Response, peerURL string) (Descriptio
 	desc.InSync = h.Get(headerInSync) != ""
 	desc.Disputed = h.Get(headerDisputed) != ""
 	desc.Unused = h.Get(headerUnused) != ""
+	desc.AdmitsAll = h.Get(headerAdmitsAll) != ""
 	desc.TokenHash, _ = parseTarget(h.Get(headerTokenHash))
 	desc.Supported = releaseOf(h).Supported
 	desc.Founding, _ = parseTarget(h.Get(headerBootstrapID))

@@ -31,6 +31,8 @@ type Info struct {
 	Disputed func() bool
 	// Unused reports whether the cluster has never held a key. nil means false.
 	Unused func() bool
+	// AdmitsAll says that Join adds a process whatever its token is.
+	AdmitsAll bool
 	// TokenHash stands for the cluster token in the member's settings. It is 0 for the default token.
 	TokenHash uint64
 	// Hosts has the names that requests without TLS may have in their Host header.
@@ -71,6 +73,9 @@ func NewServer(t *Transport, info Info, log zerolog.Logger) *Server {
 			if holds != nil && holds() {
 				w.Header().Set(header, "1")
 			}
+		}
+		if info.AdmitsAll {
+			w.Header().Set(headerAdmitsAll, "1")
 		}
 		if info.TokenHash != 0 {
 			w.Header().Set(headerTokenHash, Target(info.TokenHash))

@@ -187,7 +187,9 @@ func (w *waiter) join(ctx context.Context, responses []response) (*datadir.Ident
 		}
 	}
 	// Try even so: members that have never started are listed, but do not count for the quorum.
-	joined, err := w.requestJoin(ctx, running, peer.JoinRequest{Add: true, Replace: w.ReplaceLostSelf, Nonce: w.nonce})
+	joined, err := w.requestJoin(ctx, admittingFirst(running), peer.JoinRequest{
+		Add: true, Replace: w.ReplaceLostSelf, Nonce: w.nonce, SharesToken: slices.ContainsFunc(running, w.sharesToken),
+	})
 	switch {
 	case err == nil || responding < quorum || ctx.Err() != nil || errors.As(err, new(*peer.RefusedError)):
 	case w.nonce != 0:
@@ -197,6 +199,19 @@ func (w *waiter) join(ctx context.Context, responses []response) (*datadir.Ident
 		w.Log.Info().Err(err).Msg("the cluster has not accepted this member yet")
 	}
 	return joined, err
+}
+
+// admittingFirst puts the members that let any process add itself before the others, whose refusal would be final.
+func admittingFirst(responses []response) []response {
+	var admitting, others []response
+	for _, r := range responses {
+		if r.AdmitsAll {
+			admitting = append(admitting, r)
+		} else {
+			others = append(others, r)
+		}
+	}
+	return append(admitting, others...)
 }
 
 // absent describes the members of a running cluster that do not respond with their data.

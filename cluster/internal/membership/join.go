@@ -12,8 +12,8 @@ import (
 )
 
 // Join handles the request of a process without data to become a member. The process gets the id of
-// the member that has its peer URLs. With req.Add, that member is added if necessary. A member that
-// has used another data directory is rejected or, with req.Replace, removed and added under a new
+// the member that has its peer URLs. With req.Add, that member is added if necessary, and if the cluster consents.
+// A member that has used another data directory is rejected or, with req.Replace, removed and added under a new
 // id. A binary that does not support the cluster's version is rejected before anything changes.
 //
 // The error is a *peer.RefusedError if asking again would not help.
@@ -74,9 +74,7 @@ func (m *Manager) isMeantBy(req *peer.JoinRequest) bool {
 // adds no member, and evicts none, not even a member that is down for the moment.
 func (m *Manager) callBack(ctx context.Context, req *peer.JoinRequest) (err error) {
 	for _, u := range req.PeerURLs {
-		ctx, cancel := context.WithTimeout(ctx, 2*max(probeTimeout, m.MetaGroup.ElectionTimeout))
-		d, cause := m.Dialer.Describe(ctx, u)
-		cancel()
+		d, cause := m.describeJoiner(ctx, u)
 		switch {
 		case cause != nil:
 			err = fmt.Errorf("the cluster cannot reach the new member at %s (%w); check its --address, and that its peer port is open", u, cause)
@@ -91,6 +89,13 @@ func (m *Manager) callBack(ctx context.Context, req *peer.JoinRequest) (err erro
 	return err
 }
 
+// describeJoiner asks the process at a peer URL who it is.
+func (m *Manager) describeJoiner(ctx context.Context, peerURL string) (peer.Description, error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*max(probeTimeout, m.MetaGroup.ElectionTimeout))
+	defer cancel()
+	return m.Dialer.Describe(ctx, peerURL)
+}
+
 // memberFor finds, adds or replaces the member that the joining process will be.
 func (m *Manager) memberFor(ctx context.Context, req *peer.JoinRequest) (Record, error) {
 	r, found := m.findByURLs(req.PeerURLs)
@@ -99,6 +104,7 @@ func (m *Manager) memberFor(ctx context.Context, req *peer.JoinRequest) (Record,
 		return Record{}, fmt.Errorf("cluster: %s resolves to the address of member %s (%s); wait for DNS if a record is stale, "+
 			"or remove that member if this process succeeds it (witanctl member remove %x)", strings.Join(req.PeerURLs, ","), r.Name, strings.Join(r.PeerURLs, ","), r.ID)
 	}
+	isNew := !found && !m.State.awaitsSuccessor(req.PeerURLs)
 	// The strict check counts members that have never started, so a process that died while it joined would block the
 	// next. After callBack it protects nothing: the old member is gone, and the new one votes only when it has caught up.
 	strict := m.Strict && req.Nonce == 0
@@ -115,6 +121,11 @@ func (m *Manager) memberFor(ctx context.Context, req *peer.JoinRequest) (Record,
 		return Record{}, &peer.RefusedError{Reason: fmt.Sprintf(
 			"no member has the peer URLs %s; add it first (witanctl member add NAME %s)",
 			strings.Join(req.PeerURLs, ","), strings.Join(req.PeerURLs, ","))}
+	}
+	if isNew {
+		if err := m.checkConsent(ctx, req); err != nil {
+			return Record{}, err
+		}
 	}
 	if r.IsLearner || m.State.awaitsLearner(req.PeerURLs) {
 		member, err := m.addLearner(ctx, req.PeerURLs, nil) // it takes the place of another, so no limit applies

@@ -39,6 +39,10 @@ type Manager struct {
 	// InSync reports whether this member keeps up with the leaders of all groups.
 	InSync func() bool
 
+	// A process may add itself if AdmitsAll is set, or if it has the cluster's token. See checkConsent.
+	AdmitsAll bool
+	Token     string // "" if the operator has chosen none
+
 	MaxLearners *int // nil means no limit
 	Offered     int  // the newest cluster version that this member lets the cluster rise to
 

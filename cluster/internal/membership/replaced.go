@@ -12,7 +12,8 @@ import "slices"
 // replacements is what the log says about replaced members.
 type replacements struct {
 	former   []uint64
-	learners []PeerURLs // of former learners whose successors are not added yet
+	vacant   []PeerURLs // of former members whose successors are not added yet
+	learners []PeerURLs // likewise, of those that were learners
 }
 
 // noteReplacement follows a command that was applied. The caller holds s.mu.
@@ -20,10 +21,13 @@ func (s *State) noteReplacement(cmd *command) {
 	switch r := &s.replacements; {
 	case cmd.Op == opRemove && cmd.Instance != 0:
 		r.former = append(r.former, cmd.ID)
-		if old := s.table.Members[cmd.ID]; old.IsLearner {
+		old := s.table.Members[cmd.ID]
+		r.vacant = append(r.vacant, old.PeerURLs)
+		if old.IsLearner {
 			r.learners = append(r.learners, old.PeerURLs)
 		}
 	case cmd.Op == opAdd || cmd.Op == opAddLearner:
+		r.vacant = slices.DeleteFunc(r.vacant, func(urls PeerURLs) bool { return equalSets(urls, cmd.PeerURLs) })
 		r.learners = slices.DeleteFunc(r.learners, func(urls PeerURLs) bool { return SameURLs(urls, cmd.PeerURLs) })
 	}
 }
@@ -33,6 +37,14 @@ func (s *State) replaced(id uint64) bool {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return slices.Contains(s.replacements.former, id)
+}
+
+// awaitsSuccessor reports whether the replacement of a member with these peer URLs is half done.
+func (s *State) awaitsSuccessor(urls PeerURLs) bool {
+	s.mu.RLock()
+	vacant := slices.Clone(s.replacements.vacant)
+	s.mu.RUnlock() // SameURLs may wait for DNS
+	return slices.ContainsFunc(vacant, func(former PeerURLs) bool { return SameURLs(former, urls) })
 }
 
 // awaitsLearner reports whether the replacement of a learner with these peer URLs is half done.

@@ -53,6 +53,7 @@ func (s *starter) openPeerPort() error {
 		Resting:   s.Mover.Resting,
 		Disputed:  s.dispute.calledOld.Load,
 		Unused:    s.isUnused,
+		AdmitsAll: s.Members.AdmitsAll,
 		TokenHash: s.cfg.TokenHash(peer.Target(s.id.ClusterID)),
 		Hosts:     s.cfg.PeerHosts,
 		Data:      s.Peers.DescribeData,

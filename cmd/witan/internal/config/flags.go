@@ -58,7 +58,7 @@ type Config struct {
 
 	InitialCluster List   `flag:"initial-cluster" help:"names and peer URLs of all initial members: NAME=URL,NAME=URL (default only this member)"`
 	AdvertisePeer  List   `flag:"initial-advertise-peer-urls" default:"http://localhost:2380" help:"URLs at which the other members can reach this member"`
-	ClusterState   string `flag:"initial-cluster-state" default:"new" validate:"oneof=new existing auto" help:"new to create a cluster, existing to join a running one, or auto to join if one is running and otherwise create it"`
+	ClusterState   string `flag:"initial-cluster-state" default:"new" validate:"oneof=new existing auto" help:"new to create a cluster, existing to join a running one, or auto to join if one is running and otherwise create it; with auto, this member also lets others add themselves"`
 	Token          string `flag:"initial-cluster-token" default:"etcd-cluster" help:"name that distinguishes this cluster from others; must be the same on all members"`
 
 	_ section `title:"Changes of the cluster" env:"WITAN ETCD"`
