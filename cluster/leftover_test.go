@@ -95,17 +95,84 @@ func TestLeftoverDataDirectoryIsRefused(t *testing.T) {
 	}
 }
 
+// prepareLeftover returns three stopped members with one list. Member 0 has served alone before.
+func prepareLeftover(t *testing.T) *clustertest.Cluster {
+	c := clustertest.Prepare(t, clustertest.Options{Members: 3})
+	three := c.Config(0).InitialCluster
+	c.Config(0).InitialCluster = three[:1]
+	c.Restart(0)
+	c.Stop(0)
+	c.Config(0).InitialCluster = three
+	return c
+}
+
+// startUnnoticed starts member 0 while it cannot reach the others.
+func startUnnoticed(c *clustertest.Cluster) {
+	simtest.Partition([]*simtest.Host{c.Host(0)}, []*simtest.Host{c.Host(1), c.Host(2)})
+	c.Restart(0)
+}
+
+func TestFoundersRefuseBesideALeftover(t *testing.T) {
+	t.Parallel()
+	const cure = "stop it, move its data directory aside"
+	for name, refuse := range map[string]func(*testing.T, *clustertest.Cluster){
+		"it starts first": func(t *testing.T, c *clustertest.Cluster) {
+			c.Restart(0)
+			begin(t, c, 1).failsWith(cure)
+			begin(t, c, 2).failsWith(cure)
+		},
+		"it still has its old name": func(t *testing.T, c *clustertest.Cluster) {
+			configured := *c.Config(0)
+			c.Config(0).Name = "default"
+			c.Config(0).InitialCluster = []cluster.Peer{{Name: "default", URLs: configured.AdvertisePeerURLs}}
+			c.Restart(0)
+			begin(t, c, 1).failsWith(cure)
+			*c.Config(0) = configured
+		},
+		"it appears while a founder waits": func(t *testing.T, c *clustertest.Cluster) {
+			startUnnoticed(c)
+			founder := begin(t, c, 1)
+			founder.waits(founder.told, "it catches up")
+			simtest.Of(t).Heal()
+			founder.failsWith(cure)
+
+			again := begin(t, c, 1)
+			again.failsWith(cure)
+			if started := again.log.With("starting member"); started != nil {
+				t.Errorf("the restarted founder could have voted: %q", started)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T) {
+				c := prepareLeftover(t)
+				refuse(t, c)
+				c.Stop(0)
+				c.PutData(0, "")
+				c.Restart(0, 1, 2)
+				mustPut(t, c.Nodes[0], "/k", "v")
+				clustertest.SameHashes(t, c)
+			})
+		})
+	}
+}
+
+// Two clusters can still arise across a partition. Both may then hold keys, so neither stops, and both can grow.
 func TestOtherClusterDoesNotStopARunningMember(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
-		c := clustertest.Prepare(t, clustertest.Options{Members: 3})
-		three := c.Config(0).InitialCluster
-		c.Config(0).InitialCluster = three[:1]
-		c.Restart(0)
-		c.Stop(0)
-		c.Config(0).InitialCluster = three
-		c.Restart(0)
+		c := prepareLeftover(t)
+		startUnnoticed(c)
 		c.Restart(1, 2)
+		simtest.Of(t).Heal()
+		c.Stop(1)
+		c.Config(1).StrictReconfig = false // it would refuse while member 0 has never started
+		c.Restart(1)
+		leftover := c.Nodes[0]
+		c.Nodes[0] = nil // Join takes the list of members from the first node
+		joined := c.Join(1)
+		c.Nodes[0] = leftover
+		mustPut(t, c.Nodes[joined], "/new", "v")
 		poll.Until(t, "the metric reports the others", func() bool { return sumGauge(t, c.Nodes[0], "witan_initial_cluster_ignored") == 2 })
 		mustPut(t, c.Nodes[0], "/old", "v")
 	})

@@ -1,6 +1,7 @@
 package bootstrap
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -12,6 +13,9 @@ import (
 
 const joinAdvice = "to join that one add this member to it (witanctl member add NAME URL) and start with --initial-cluster-state=existing " +
 	"and an empty data directory; move the old directory aside, because it may hold keys"
+
+const strayAdvice = "if that machine was started once before it was configured, it is a cluster of its own: " +
+	"stop it, move its data directory aside, and start it again"
 
 const keptAdvice = "this data directory holds a restored backup, and is left as it is; to use the backup, stop the other members, " +
 	"move their data directories away, restore it on each with the same settings, and start this member again; " +
@@ -39,11 +43,20 @@ func findForeign(id *datadir.Identity, members []peer.Member, responses []respon
 // checkForeign returns an error if this member must stop because of foreign members. all is the
 // size of its own cluster.
 //
-// In general only the operator can tell whose settings are wrong, so an initial member continues without
-// the foreign members. It stops if an established cluster expects it as a member, or if the members
-// of established clusters leave too few for its own quorum. A cluster that the flags do not describe counts as silence.
+// Only established clusters count, because until then only the operator can tell whose settings are wrong. An empty
+// founder stops for any of them: clients of the one list would otherwise reach two clusters. A member that has joined or
+// was restored stops only if such a cluster expects it as a member, or if the others are too few for its own quorum.
+//
+// A cluster that the flags do not describe counts as silence, because a stale DNS record can lead anywhere. That
+// does not excuse one at a founder's IP address, such as a machine that still runs under the default name.
 func (c *Config) checkForeign(id *datadir.Identity, all int, foreign []foreignMember) error {
-	running := slices.DeleteFunc(slices.Clone(foreign), func(s foreignMember) bool { return !s.established() || !c.recognizes(s.response) })
+	running := slices.DeleteFunc(slices.Clone(foreign), func(s foreignMember) bool {
+		isListed := c.recognizes(s.response) || (beganEmpty(id) && dnsName(s.url) == "")
+		return !s.established() || !isListed
+	})
+	if len(running) == 0 {
+		return nil
+	}
 	reject := func(s *foreignMember, advice string) error {
 		if id.Lineage != "" {
 			return restoredBeside(id, s)
@@ -60,10 +73,26 @@ func (c *Config) checkForeign(id *datadir.Identity, all int, foreign []foreignMe
 			return reject(&running[i], "it expects this member; if witanctl member add has added this member, set --initial-cluster-state existing; otherwise "+healthlog.InitialMembersAdvice)
 		}
 	}
-	if left := all - len(running); left < all/2+1 {
-		return reject(&running[0], joinAdvice)
+	if left := all - len(running); !beganEmpty(id) && left > all/2 {
+		return nil
 	}
-	return nil
+	if len(running[0].Members) == 1 {
+		return reject(&running[0], strayAdvice+"; "+joinAdvice)
+	}
+	return reject(&running[0], joinAdvice)
+}
+
+// beganEmpty reports whether a member is a founder of a cluster that began without data.
+func beganEmpty(id *datadir.Identity) bool { return !id.Joined && id.Lineage == "" }
+
+// CheckStillFounding repeats the check of Found for a founder that restarts before it has ever served. Otherwise,
+// founders that were stopped by another cluster could form a quorum before they notice it again.
+func (c *Config) CheckStillFounding(ctx context.Context, id *datadir.Identity) error {
+	if id.Published || !beganEmpty(id) {
+		return nil
+	}
+	members := founders(id)
+	return c.checkForeign(id, len(members), findForeign(id, members, c.queryOthers(ctx, c.queryTimeout())))
 }
 
 // restoredBeside returns the error of checkForeign for a member with restored data.

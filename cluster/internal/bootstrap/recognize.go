@@ -31,8 +31,7 @@ func (e unrecognizedError) advice() string {
 	if len(e.members) != 1 {
 		return unrecognizedAdvice
 	}
-	return unrecognizedAdvice + "; if that machine was started once before it was configured, it is a cluster of its own: " +
-		"stop it, move its data directory aside, and start it again"
+	return unrecognizedAdvice + "; " + strayAdvice
 }
 
 // recognizes reports whether a response comes from the cluster that InitialCluster describes.

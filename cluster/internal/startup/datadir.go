@@ -48,7 +48,9 @@ func (s *starter) claimDataDir(ctx context.Context) error {
 	case s.cfg.Join == JoinOnly && s.id.Started:
 		err = s.cfg.CheckNotRunning(ctx, s.id, s.cfg.Contacts())
 	default:
-		err = s.cfg.CheckNotRunning(ctx, s.id, nil)
+		if err = s.cfg.CheckNotRunning(ctx, s.id, nil); err == nil {
+			err = s.cfg.CheckStillFounding(ctx, s.id)
+		}
 	}
 	if err != nil {
 		return err
