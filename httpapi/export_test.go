@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"net/http"
 
 	"github.com/go-chi/chi/v5"
@@ -25,9 +26,21 @@ func (s *Server) Routes() chi.Routes {
 // MemoryUsed returns the reserved bytes of the memory budget.
 func (s *Server) MemoryUsed() int64 { return s.memory.Used() }
 
-// HoldMemory exhausts the memory budget until release is called.
-func (s *Server) HoldMemory() (release func()) {
+// HoldBytes holds a part of the memory budget, as slow downloads do, until release is called.
+func (s *Server) HoldBytes(n int) (release func()) {
 	share := s.memory.Share()
-	share.Force(1 << 40)
+	share.Force(n)
 	return share.Close
+}
+
+// HoldMemory exhausts the memory budget and its reserve for small responses until release is called.
+func (s *Server) HoldMemory() (release func()) {
+	share, small := s.memory.Share(), s.memory.Share()
+	share.Force(1 << 40)
+	_ = small.Await(context.Background(), 1) // only the reserve has that byte
+	small.Force(1 << 40)
+	return func() {
+		share.Close()
+		small.Close()
+	}
 }

@@ -124,7 +124,7 @@ func (m memberWithoutRoom) Flat() (v3kv.Space, error) {
 type spaceWithoutRoom struct{ v3kv.Space }
 
 func (s spaceWithoutRoom) Txn(ctx context.Context, r *pb.TxnRequest, _ v3kv.Reserve) (*pb.TxnResponse, error) {
-	return s.Space.Txn(ctx, r, func(int) error { return budget.ErrExhausted })
+	return s.Space.Txn(ctx, r, func(int, int) error { return budget.ErrExhausted })
 }
 
 // etcdClientOf returns etcd's Go client, and a context for its calls.

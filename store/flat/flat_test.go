@@ -74,7 +74,7 @@ func TestMemoryIsReserved(t *testing.T) {
 	r := newSmall(t)
 	r.fill(300, 1000, 0)
 	errFull, reserved := errors.New("full"), 0
-	reserve := func(n int) error {
+	reserve := func(n, _ int) error {
 		if reserved += n; reserved > 100_000 {
 			return errFull
 		}

@@ -15,7 +15,7 @@ import (
 
 // Range reads keys (docs/internals/v3-contract.md §2). reserve, if not nil, is called before the response
 // grows by so many bytes, and its error ends the read.
-func (s *Store) Range(ctx context.Context, r *pb.RangeRequest, reserve func(bytes int) error) (*pb.RangeResponse, error) {
+func (s *Store) Range(ctx context.Context, r *pb.RangeRequest, reserve func(bytes, encoded int) error) (*pb.RangeResponse, error) {
 	if err := CheckRange(r); err != nil {
 		return nil, err
 	}
@@ -37,13 +37,15 @@ func header(revision int64) *pb.ResponseHeader { return &pb.ResponseHeader{Revis
 
 // budget reserves the memory of a response in steps, so that small keys do not cost a call each.
 type budget struct {
-	reserve func(bytes int) error
+	reserve func(bytes, encoded int) error
 	owed    int // bytes in use that are not reserved yet; negative after some were dropped
+	encoded int // the least size of the response so far
 }
 
 const (
 	reserveStep = 16 << 10
 	kvOverhead  = 136 // a KeyValue and the pointer to it
+	kvFraming   = 10  // the least that the encoding of a KeyValue adds to its key and value
 )
 
 func (b *budget) take(bytes int) error {
@@ -59,7 +61,7 @@ func (b *budget) settle() error {
 	}
 	owed := b.owed
 	b.owed = 0
-	return b.reserve(owed)
+	return b.reserve(owed, b.encoded)
 }
 
 // reader builds responses from a view.
@@ -180,6 +182,7 @@ func (sel *selection) add(e *entry, at uint64) error {
 	if sel.request.KeysOnly {
 		e.value, e.size = "", 0
 	}
+	sel.budget.encoded += len(e.key) + e.size + kvFraming
 	if err := sel.budget.take(len(e.key) + e.size + kvOverhead); err != nil {
 		return err
 	}

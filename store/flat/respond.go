@@ -26,7 +26,7 @@ type Responder struct {
 // NewResponder is called before a request that has passed CheckWrite is proposed. If the response has keys, it
 // pins the history, which a compaction right behind the command could take away. Unless there is an error, the
 // caller must call Respond once. See Range for reserve. A transaction stops reading when ctx ends.
-func (s *Store) NewResponder(ctx context.Context, request any, reserve func(bytes int) error) (Responder, error) {
+func (s *Store) NewResponder(ctx context.Context, request any, reserve func(bytes, encoded int) error) (Responder, error) {
 	rp := Responder{request: request, reader: reader{budget: budget{reserve: reserve}}}
 	switch r := request.(type) {
 	case *pb.PutRequest:
@@ -71,7 +71,7 @@ func (rp *Responder) Respond(result Result, err error) (any, error) {
 }
 
 // ReadTxn returns the response to a transaction that has passed CheckTxn and is ReadOnly. It is like RangeContext.
-func (s *Store) ReadTxn(ctx context.Context, r *pb.TxnRequest, reserve func(bytes int) error) (*pb.TxnResponse, error) {
+func (s *Store) ReadTxn(ctx context.Context, r *pb.TxnRequest, reserve func(bytes, encoded int) error) (*pb.TxnResponse, error) {
 	if readOnly, _ := ReadOnly(r); !readOnly {
 		return nil, errors.New("flat: the transaction writes")
 	}

@@ -22,13 +22,13 @@ func (s *Store) Put(r *pb.PutRequest, propose Propose) (*pb.PutResponse, error) 
 
 // DeleteRange checks a deletion, proposes it, and returns its response. See Range for reserve. Its error
 // comes after the deletion, and is wrapped together with ErrOutcomeUnknown.
-func (s *Store) DeleteRange(r *pb.DeleteRangeRequest, propose Propose, reserve func(bytes int) error) (*pb.DeleteRangeResponse, error) {
+func (s *Store) DeleteRange(r *pb.DeleteRangeRequest, propose Propose, reserve func(bytes, encoded int) error) (*pb.DeleteRangeResponse, error) {
 	return writeWith[*pb.DeleteRangeResponse](s, r, 0, propose, reserve)
 }
 
 // Txn checks a transaction, proposes it unless it is ReadOnly, and returns its response. See DeleteRange
 // for reserve.
-func (s *Store) Txn(r *pb.TxnRequest, maxOps int, propose Propose, reserve func(bytes int) error) (*pb.TxnResponse, error) {
+func (s *Store) Txn(r *pb.TxnRequest, maxOps int, propose Propose, reserve func(bytes, encoded int) error) (*pb.TxnResponse, error) {
 	if readOnly, _ := ReadOnly(r); !readOnly {
 		return writeWith[*pb.TxnResponse](s, r, maxOps, propose, reserve)
 	}
@@ -38,7 +38,7 @@ func (s *Store) Txn(r *pb.TxnRequest, maxOps int, propose Propose, reserve func(
 	return s.ReadTxn(context.Background(), r, reserve)
 }
 
-func writeWith[R any](s *Store, request any, maxOps int, propose Propose, reserve func(bytes int) error) (none R, _ error) {
+func writeWith[R any](s *Store, request any, maxOps int, propose Propose, reserve func(bytes, encoded int) error) (none R, _ error) {
 	if err := CheckWrite(request, maxOps); err != nil {
 		return none, err
 	}

@@ -28,8 +28,9 @@ type Space interface {
 	Leader() uint64
 }
 
-// Reserve is called before a response grows by so many bytes. Its error ends the read. Nil means no limit.
-type Reserve func(bytes int) error
+// Reserve is called before a response grows by so many bytes of memory. The whole response then has at least encoded
+// bytes on the wire. Its error ends the read. Nil means no limit.
+type Reserve func(bytes, encoded int) error
 
 // Keys reads and writes keys. A write returns once it is applied on this member.
 type Keys interface {

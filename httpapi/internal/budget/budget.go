@@ -29,13 +29,17 @@ type Budget struct {
 	used  atomic.Int64
 	reads Line
 
+	reserve *Budget // for small responses, in addition to limit; see small.go
+
 	hasWaiters atomic.Bool // freed != nil; lets release skip the lock
 	mu         sync.Mutex
 	freed      chan struct{} // closed at the next release; nil if there are no waiters
 }
 
 // New returns a budget with the given limit.
-func New(bytes int64) *Budget { return &Budget{limit: bytes} }
+func New(bytes int64) *Budget {
+	return &Budget{limit: bytes, reserve: &Budget{limit: bytes / reserveDivisor}}
+}
 
 // ForProcess returns the default budget of a process that may use memoryLimit bytes (0 means 1
 // GiB). It is an eighth of the limit, enough for about fifty listings in a container of 128 MiB. It
@@ -47,8 +51,8 @@ func ForProcess(memoryLimit int64) *Budget {
 // Limit returns the size of the budget in bytes.
 func (b *Budget) Limit() int64 { return b.limit }
 
-// Used returns how many bytes are reserved.
-func (b *Budget) Used() int64 { return b.used.Load() }
+// Used returns how many bytes are reserved, including those for small responses.
+func (b *Budget) Used() int64 { return b.used.Load() + b.reserve.used.Load() }
 
 // take reserves n bytes for a share that has held bytes, unless the total would exceed
 // limit. The only user of the budget may exceed it; otherwise a request larger than the
@@ -92,7 +96,7 @@ func (b *Budget) nextRelease() <-chan struct{} {
 }
 
 // Share is the part of a budget that one request holds. It is not safe for concurrent use. The zero
-// Share is unlimited, and supports only Take, Read, Held and Close.
+// Share is unlimited, and supports only Take, TakeFor, Read, Held and Close.
 type Share struct {
 	budget *Budget
 	held   int64
@@ -102,6 +106,9 @@ type Share struct {
 	level    level
 	setAside int64 // bytes that the budget counts for the share even while it holds fewer
 	refused  int64 // what the share would have held after the last Take that failed
+	isLarge  bool  // the response is known to exceed SmallResponse
+
+	inReserve bool // the bytes count in budget.reserve, from a Read until the share is empty
 }
 
 // Share returns a share that holds nothing yet.
@@ -157,13 +164,20 @@ func (s *Share) own() int64 { return s.counted() + s.beside }
 func (s *Share) Held() int { return int(s.held) }
 
 // Take reserves n more bytes and reports whether they were available. Use it while the request can
-// still be rejected.
-func (s *Share) Take(n int) bool {
+// still be rejected. Within Read, it assumes that the response is as large as all that the share holds.
+func (s *Share) Take(n int) bool { return s.TakeFor(n, s.Held()+n) }
+
+// TakeFor is Take for a read whose memory differs from its response, which is known to have at least response bytes.
+// A read can fail here even if n is 0, because its response has become too large for the reserve.
+func (s *Share) TakeFor(n, response int) bool {
 	if s.budget == nil {
 		return true
 	}
-	size, more := s.held+int64(n), s.missing(n)
-	if more > 0 && !s.budget.take(more, s.own(), s.budget.ceiling(s.takeLevel(), size)) {
+	size := s.held + int64(n)
+	if response > SmallResponse || size > maxSmallMemory {
+		s.isLarge = true
+	}
+	if !s.take(s.missing(n), size) {
 		s.refused = size
 		return false
 	}
@@ -171,13 +185,27 @@ func (s *Share) Take(n int) bool {
 	return true
 }
 
+// take gets more bytes from the share's pool, so that the share can hold size bytes.
+func (s *Share) take(more, size int64) bool {
+	switch pool := s.pool(); {
+	case s.inReserve && s.isLarge:
+		return false
+	case more == 0:
+		return true
+	case s.inReserve:
+		return pool.take(more, s.counted(), pool.limit)
+	default:
+		return pool.take(more, s.own(), pool.ceiling(s.takeLevel(), size))
+	}
+}
+
 // Wait reserves n more bytes, and blocks until they are available. It returns ctx's error if ctx
 // ends first. Use it once the response has begun.
 func (s *Share) Wait(ctx context.Context, n int) error {
-	more := s.missing(n)
-	for more > 0 && !s.budget.take(more, s.own(), s.budget.limit) {
-		freed := s.budget.nextRelease()
-		if s.budget.take(more, s.own(), s.budget.limit) { // released before nextRelease was called
+	pool, more := s.pool(), s.missing(n)
+	for more > 0 && !pool.take(more, s.own(), pool.limit) {
+		freed := pool.nextRelease()
+		if pool.take(more, s.own(), pool.limit) { // released before nextRelease was called
 			break
 		}
 		select {
@@ -192,7 +220,7 @@ func (s *Share) Wait(ctx context.Context, n int) error {
 
 // Force reserves n more bytes, even beyond the limit. Use it for memory that is already allocated.
 func (s *Share) Force(n int) {
-	s.budget.used.Add(s.missing(n))
+	s.pool().used.Add(s.missing(n))
 	s.held += int64(n)
 }
 
@@ -200,7 +228,8 @@ func (s *Share) Force(n int) {
 func (s *Share) Return(n int) {
 	before := s.counted()
 	s.held -= int64(n)
-	s.budget.release(before - s.counted())
+	s.pool().release(before - s.counted())
+	s.leaveReserve()
 }
 
 // Shrink releases all but n bytes.

@@ -37,21 +37,40 @@ func (s *Share) Read(ctx context.Context, read func() error) error {
 		return read()
 	}
 	s.level = newRead
+	s.isLarge = false
 	defer s.endRead()
+	var size int64
 	for {
 		s.refused = 0
 		err := read()
 		if err == nil || s.refused == 0 {
 			return err
 		}
-		// Doubling keeps the number of attempts small for a read that grows in many steps.
-		size := max(s.refused, min(2*s.setAside, s.budget.limit/2))
+		// A read that has outgrown the reserve did not lack memory there, so it asks for the same as before.
+		if outgrown := s.inReserve && s.isLarge; !outgrown {
+			// Doubling keeps the number of attempts small for a read that grows in many steps.
+			size = max(s.refused, min(2*s.setAside, s.pool().limit/2))
+		}
 		s.endRead()
 		s.Close()
-		if !s.budget.reads.Wait(ctx, func(still time.Duration) bool { return s.admit(size, still) }) {
+		if !s.waitInLine(ctx, size) {
 			return cmp.Or(ctx.Err(), err)
 		}
 	}
+}
+
+// waitInLine waits until size bytes are set aside for the share, and reports whether they are.
+func (s *Share) waitInLine(ctx context.Context, size int64) bool {
+	if !s.isLarge && size <= maxSmallMemory {
+		if s.waitAsSmall(ctx, size) {
+			return true
+		}
+		// Clients that do not read may hold the reserve while the line of large reads still moves.
+		if ctx.Err() != nil || s.budget.reads.Len() == 0 {
+			return false
+		}
+	}
+	return s.budget.reads.Wait(ctx, func(still time.Duration) bool { return s.admit(size, still) })
 }
 
 // AskFor makes Read wait for size bytes instead of those that were refused. It is for a read that has gone on
@@ -59,9 +78,12 @@ func (s *Share) Read(ctx context.Context, read func() error) error {
 func (s *Share) AskFor(size int) { s.refused = int64(size) }
 
 // Await reserves n bytes for a response whose size is known in advance, and waits in line for them as Read does.
-func (s *Share) Await(ctx context.Context, n int) error {
+func (s *Share) Await(ctx context.Context, n int) error { return s.AwaitFor(ctx, n, n) }
+
+// AwaitFor is Await with the arguments of TakeFor.
+func (s *Share) AwaitFor(ctx context.Context, n, response int) error {
 	return s.Read(ctx, func() error {
-		if !s.Take(n) {
+		if !s.TakeFor(n, response) {
 			return ErrExhausted
 		}
 		return nil
@@ -85,15 +107,16 @@ func (s *Share) admit(size int64, still time.Duration) bool {
 // endRead releases what was set aside and is not used.
 func (s *Share) endRead() {
 	if unused := s.setAside - s.held; unused > 0 {
-		s.budget.release(unused)
+		s.pool().release(unused)
 	}
 	s.setAside = 0
 	s.level = 0
+	s.leaveReserve()
 }
 
 // takeLevel returns the level for a Take at this moment.
 func (s *Share) takeLevel() level {
-	if s.level == newRead && s.budget.reads.Len() > 0 {
+	if s.level == newRead && s.budget.reads.Len()+s.budget.reserve.reads.Len() > 0 {
 		return overtakingRead
 	}
 	return cmp.Or(s.level, anyRequest)

@@ -99,7 +99,7 @@ func TestReadBesideOtherHolders(t *testing.T) {
 				defer cancel()
 			}
 			begun := time.Now()
-			err := s.Await(ctx, c.size)
+			err := s.AwaitFor(ctx, c.size, Unbounded)
 			if took := time.Since(begun); !errors.Is(err, c.want) || (took-c.after).Abs() > pollInterval {
 				t.Errorf("%s: %v after %v", name, err, took)
 			}

@@ -119,7 +119,7 @@ func (t *Topic[K, V]) Get(ctx context.Context, suffices func(V) bool) (*Result[V
 }
 
 // read calls the Reader until its value fits into the budget. Between two calls, when it holds no memory, slot or view
-// of the store, it waits in the line of all large reads.
+// of the store, it waits in line with other reads.
 func (t *Topic[K, V]) read(ctx context.Context) (*Result[V], error) {
 	result := &Result[V]{share: t.group.budget.Share()}
 	err := result.share.Read(ctx, func() error {

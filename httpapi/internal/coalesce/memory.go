@@ -15,10 +15,13 @@ type Memory struct {
 
 // Take counts n more bytes, and reports whether the budget has all that were counted. After the first false, the reader
 // must keep nothing more, but should go on counting, so that its next attempt has enough.
-func (m *Memory) Take(n int) bool {
+func (m *Memory) Take(n int) bool { return m.take(n, 0) }
+
+// take is Take for a response that is known to have at least the given size.
+func (m *Memory) take(n, response int) bool {
 	m.needed += n
-	missing := m.needed - m.share.Held()
-	if !m.short && m.needed > reply.Chunk && missing > 0 && !m.share.Take(missing) {
+	missing := max(m.needed-m.share.Held(), 0)
+	if !m.short && m.needed > reply.Chunk && !m.share.TakeFor(missing, response) {
 		m.short = true
 		m.share.Close()
 	}
@@ -34,11 +37,10 @@ func (m *Memory) Discard() {
 	m.share.Close()
 }
 
-// Keep ends a read whose value has n bytes. It releases the rest, which was needed only to build the value.
-func (m *Memory) Keep(n int) {
-	if n > m.needed {
-		m.Take(n - m.needed)
-	}
+// Keep ends a read whose value has this body. It releases the rest, which was needed only to build the value.
+func (m *Memory) Keep(body []byte) {
+	n := cap(body)
+	m.take(max(n-m.needed, 0), len(body))
 	if n <= reply.Chunk {
 		n = 0
 	}

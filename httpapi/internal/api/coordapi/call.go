@@ -204,7 +204,7 @@ func (c *call) respond(status int, v any) error {
 	case len(body) <= reply.Chunk:
 	case !c.isRead(): // too late to reject, but it counts against the budget
 		c.memory.Force(len(body))
-	case !c.memory.Take(len(body)):
+	case !c.memory.TakeFor(len(body), len(body)):
 		c.w.Header().Del("Link")
 		return budget.ErrExhausted
 	}
@@ -260,7 +260,7 @@ func (b *valueBudget) add(text string) error {
 	if b.bytes <= reply.Chunk {
 		return nil
 	}
-	if !b.share.Take(len(text)) {
+	if !b.share.TakeFor(len(text), b.bytes) {
 		return budget.ErrExhausted
 	}
 	b.taken += len(text)

@@ -143,7 +143,7 @@ func (lr listReader) Read(ctx context.Context, m *coalesce.Memory) (list, error)
 	case !m.Short():
 		result.index, result.view = listing.Index, listing.View
 		result.body, result.err = lr.encode(listing)
-		m.Keep(cap(result.body))
+		m.Keep(result.body)
 	}
 	return result, nil
 }

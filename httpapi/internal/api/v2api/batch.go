@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/transport/clientconn"
 	"github.com/witan-kv/witan/internal/apierror"
@@ -40,7 +41,7 @@ func (s *Server) serveBatch(w http.ResponseWriter, r *http.Request) error {
 	defer share.Close()
 	defer clientconn.CancelOnDisconnect(r)()
 	if !share.Take(reply.Chunk) { // this can use the part that reads leave free
-		if err := share.Await(r.Context(), reply.Chunk); err != nil {
+		if err := share.AwaitFor(r.Context(), reply.Chunk, budget.Unbounded); err != nil {
 			return err
 		}
 	}

@@ -40,10 +40,10 @@ func (b *buffer) releaseResponse() {
 // charge reserves in share the bytes by which the buffer has grown beyond *charged, and updates
 // *charged. Buffers below reply.Chunk are not counted.
 func (b *buffer) charge(share *budget.Share, charged *int) error {
-	if len(b.b) < reply.Chunk || cap(b.b) == *charged {
+	if len(b.b) < reply.Chunk {
 		return nil
 	}
-	if !share.Take(cap(b.b) - *charged) {
+	if !share.TakeFor(cap(b.b)-*charged, len(b.b)) {
 		return budget.ErrExhausted
 	}
 	*charged = cap(b.b)

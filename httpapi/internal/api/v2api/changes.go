@@ -44,7 +44,7 @@ func (s *Server) serveChanges(w http.ResponseWriter, r *http.Request) error {
 
 // writeChanges makes one attempt at the response.
 func (s *Server) writeChanges(w http.ResponseWriter, r *http.Request, read cluster.Read, format undoapi.Format, share *budget.Share) error {
-	if !share.Take(streamBytes) {
+	if !share.TakeFor(streamBytes, 0) {
 		return budget.ErrExhausted
 	}
 	stale := !r.URL.Query().Has("quorum") && !s.catchUp(r.Context(), read.Key)
@@ -60,7 +60,7 @@ func (s *Server) writeChanges(w http.ResponseWriter, r *http.Request, read clust
 	if err != nil {
 		return err
 	}
-	if !share.Take(len(body)) {
+	if !share.TakeFor(len(body), len(body)) {
 		return budget.ErrExhausted
 	}
 	if next := result.Changes.Next; next != 0 {

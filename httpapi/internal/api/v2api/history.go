@@ -51,7 +51,7 @@ func (s *Server) serveHistory(w http.ResponseWriter, r *http.Request) error {
 
 // writeHistory makes one attempt at the response.
 func (s *Server) writeHistory(w http.ResponseWriter, r *http.Request, read cluster.Read, o *readOptions, share *budget.Share) error {
-	if !share.Take(streamBytes) {
+	if !share.TakeFor(streamBytes, 0) {
 		return budget.ErrExhausted
 	}
 	result, err := s.getRecent(r, o, read)
@@ -59,11 +59,12 @@ func (s *Server) writeHistory(w http.ResponseWriter, r *http.Request, read clust
 		return err
 	}
 	page := result.History
-	size := 0
+	size, values := 0, 0
 	for _, revision := range page.Revisions {
 		size += eventSizeHint(revision.Event)
+		values += len(revision.Event.Node.Value)
 	}
-	if !share.Take(size) {
+	if !share.TakeFor(size, values) {
 		return budget.ErrExhausted
 	}
 	w.Header().Set("X-Witan-Since", strconv.FormatUint(page.Since, 10))

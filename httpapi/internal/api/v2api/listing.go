@@ -55,7 +55,7 @@ type listing struct {
 	options   readOptions
 	entered   []*store.Node // the subdirectories in which a page starts
 	repeated  int           // bytes of buf up to the end of those subdirectories
-	charged   int           // bytes of buf that share holds for a page
+	charged   int           // bytes of buf that share holds while nothing is sent
 	slotStart int           // work() when next last acquired a slot
 	matchWork int           // a search's cost of matching, in the units of store.Tree.Work
 }
@@ -274,7 +274,7 @@ func cutRunes(s string, n int) int {
 // largeValue reserves memory for the value of the tree's current entry, then reads and encodes it.
 func (l *listing) largeValue(size int) error {
 	if !l.streaming {
-		if !l.share.Take(size) {
+		if !l.share.TakeFor(size, len(l.buf.b)+size) {
 			return budget.ErrExhausted
 		}
 	} else if err := l.awaitMemory(size); err != nil {
@@ -300,7 +300,8 @@ func (l *listing) awaitMemory(size int) error {
 	return l.acquireSlot()
 }
 
-// flush sends the buffer if it holds a full chunk. A page stays buffered until it is complete.
+// flush sends the buffer if it holds a full chunk. A page stays buffered until it is complete, and so does a
+// response that has its memory only as long as it is small.
 func (l *listing) flush() error {
 	if l.options.paged {
 		return l.buf.charge(&l.share, &l.charged)
@@ -313,8 +314,11 @@ func (l *listing) flush() error {
 		l.w.WriteHeader(http.StatusOK)
 		return errHeadDone
 	}
+	if l.share.InReserve() {
+		return l.buf.charge(&l.share, &l.charged)
+	}
 	if !l.streaming {
-		if !l.share.Take(streamBytes) {
+		if !l.share.TakeFor(streamBytes, len(l.buf.b)) {
 			return budget.ErrExhausted
 		}
 		startResponse(l.w.Header(), l.result, -1)

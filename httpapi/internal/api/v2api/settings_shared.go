@@ -125,7 +125,7 @@ func (d *settingsReader) Read(_ context.Context, m *coalesce.Memory) (*settingsS
 	begun := time.Now()
 	state := &settingsState{watcher: d.watcher, changed: d.changed}
 	state.err = state.read(d.all, d.scope)
-	m.Keep(cap(state.body)) // until here, the slots bound the memory
+	m.Keep(state.body) // until here, the slots bound the memory
 	d.nextRead = time.Now().Add(min(max(time.Since(begun), minReadPause), coalesce.Lifetime))
 	return state, nil
 }

@@ -43,7 +43,7 @@ func (s *Services) rangeOrParts(ctx context.Context, space v3kv.Space, r *pb.Ran
 // holdExactly makes the reservation hold size bytes, and reports whether they were available.
 func (r *reservation) holdExactly(size int) bool {
 	r.share.Shrink(size)
-	return r.share.Take(size - r.share.Held())
+	return r.share.TakeFor(size-r.share.Held(), budget.Unbounded)
 }
 
 // budgetedWriter counts each part in the memory budget while it is written.

@@ -40,18 +40,25 @@ func (s *Services) newReservation(ctx context.Context) *reservation {
 }
 
 // grow is a v3kv.Reserve. Its error is budget.ErrExhausted, that of the context, or r.beyond.
-func (r *reservation) grow(bytes int) error {
+func (r *reservation) grow(bytes, encoded int) error {
 	r.size += bytes
 	if r.limit > 0 && r.size > r.limit {
 		return r.beyond
 	}
-	if r.size <= r.share.Held() || r.isSmall() {
+	if r.isSmall() {
 		return nil
 	}
-	if err := r.ctx.Err(); err != nil {
-		return err
+	more := 0
+	if r.size > r.share.Held() {
+		if err := r.ctx.Err(); err != nil {
+			return err
+		}
+		more = r.size - r.share.Held() + smallResponse
 	}
-	if !r.share.Take(r.size - r.share.Held() + smallResponse) {
+	if budget.HasBacklog(r.ctx) { // responses would pass through the reserve, and pile up in the connection
+		encoded = budget.Unbounded
+	}
+	if !r.share.TakeFor(more, encoded) {
 		return budget.ErrExhausted
 	}
 	return nil

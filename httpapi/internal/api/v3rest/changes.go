@@ -39,13 +39,18 @@ func (s *Server) changes(w http.ResponseWriter, r *http.Request) error {
 	var body []byte
 	var next uint64
 	read := func(ctx context.Context, h *history) error {
-		if !share.Take(pageBytes) {
+		if !share.TakeFor(pageBytes, 0) {
 			return budget.ErrExhausted
 		}
 		page, err := h.readChanges(ctx, &changelist.Revisions{Root: root, Query: query, Values: format.Values, MaxBytes: pageBytes})
-		if err == nil {
-			next = page.Next
-			body, err = format.Page(page)
+		if err != nil {
+			return err
+		}
+		next = page.Next
+		body, err = format.Page(page)
+		if !share.TakeFor(0, len(body)) {
+			body = nil // it must not wait with the read
+			return budget.ErrExhausted
 		}
 		return err
 	}
