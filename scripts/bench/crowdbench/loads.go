@@ -28,6 +28,7 @@ var loads = []load{
 	{name: "followers", label: "Followers of a service with 500 instances", size: 500, servers: oneMember, run: followService},
 	{name: "list", label: "Lists of a v2 directory of 350 KB", size: 600, servers: oneMember, run: listDirectory},
 	{name: "get", label: "Reads of a v3 value of 350 KB, gRPC", size: 600, servers: oneMember, run: getLargeValue},
+	{name: "downloads", label: "Downloads of 900 KB at 1 Mbit/s", size: 50, servers: oneMember, run: downloadSlowly},
 	{name: "small-puts", label: "Small puts while a voter stalls, gRPC", size: 12_000, sharesConn: true, servers: twoVoters, run: putOverGRPC(1)},
 	{name: "large-puts", label: "Puts of 70 KB while a voter stalls, gRPC", size: 3_000, sharesConn: true, servers: twoVoters, run: putOverGRPC(70_000)},
 	{name: "http-puts", label: "Puts of 70 KB while a voter stalls, HTTP", size: 3_000, servers: twoVoters, run: putOverHTTP(70_000)},
