@@ -77,7 +77,7 @@ func (c *Config) checkForeign(id *datadir.Identity, all int, foreign []foreignMe
 		return nil
 	}
 	if len(running[0].Members) == 1 {
-		return reject(&running[0], strayAdvice+"; "+joinAdvice)
+		return reject(&running[0], strayAdvice+"; otherwise, "+joinAdvice)
 	}
 	return reject(&running[0], joinAdvice)
 }
