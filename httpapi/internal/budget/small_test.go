@@ -14,13 +14,14 @@ const testLimit = 32 << 20
 func readAgainAndAgain(t *testing.T, b *Budget, clients, size int, each time.Duration) (stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var fleet sync.WaitGroup
-	for range clients {
+	for i := range clients {
+		spread := time.Duration(i%100) * each / 200 // so that they do not all end at once
 		fleet.Go(func() {
 			for s := b.Share(); ctx.Err() == nil; s.Close() {
 				if err := s.Await(ctx, size); err != nil && ctx.Err() == nil {
 					t.Error(err)
 				}
-				time.Sleep(each)
+				time.Sleep(each + spread)
 			}
 		})
 	}
