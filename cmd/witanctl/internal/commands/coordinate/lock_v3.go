@@ -49,12 +49,12 @@ The command receives the environment variables ETCD_LOCK_KEY, ETCD_LOCK_REV,
 WITAN_LEASE_KEY and WITAN_FENCING_TOKEN. If the lock is lost, witanctl stops the
 command and exits with status 76.
 
-As with etcdctl, standard input from a pipe or a file is not passed to the
-command. Use --stdin to pass it.
+The command also receives standard input. Under the name etcdctl, as in etcd, it
+receives input from a pipe or a file only if you pass --stdin.
 
 ` + cooldownHelp + `
 It records the start in the key NAME.cooldown, which you must be allowed to use.`,
-		Example: "  witanctl v3 lock migration -- ./migrate.sh --all\n  witanctl v3 lock --stdin schema -- psql < schema.sql",
+		Example: "  witanctl v3 lock migration -- ./migrate.sh --all\n  witanctl v3 lock schema -- psql < schema.sql",
 		Args: func(_ *cobra.Command, own []string) error {
 			if all := slices.Concat(own, h.command.Argv); len(all) > 0 {
 				h.command.Argv = all[1:] // etcdctl needs no "--" before it
@@ -73,7 +73,8 @@ It records the start in the key NAME.cooldown, which you must be allowed to use.
 	}
 	h.bind(cmd, v3LockTTL)
 	h.bindCooldown(cmd)
-	cmd.Flags().BoolVar(&passStdin, "stdin", false, "pass standard input to the command even if it is not a terminal")
+	// etcd's etcdctl passes no input, and a "while read" loop around it relies on that.
+	cmd.Flags().BoolVar(&passStdin, "stdin", !app.IsEtcdctl(), "pass standard input to the command even if it is not a terminal")
 	cmd.Flags().Var(&limit, "limit", "not supported: only a v2 lock can have several holders")
 	cmd.Flags().Lookup("limit").Hidden = true
 	return cmd
@@ -106,7 +107,7 @@ func (h *holder) v3Lock(cmd *cobra.Command, c *clientv3.Client, name string, pas
 	}
 	h.cooldown.keys = kvclient.V3(c, h.app.Connection.BulkTimeout(), h.app.Warnf)
 	h.cooldown.key = v3MarkKey(name)
-	var stdin io.Reader // etcdctl gives none, so a loop around it keeps its input
+	var stdin io.Reader
 	if passStdin || cli.IsTerminal(h.app.Stdin) {
 		stdin = h.app.Stdin
 	}
