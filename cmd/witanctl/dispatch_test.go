@@ -131,7 +131,16 @@ func TestChoiceOfAPI(t *testing.T) {
 		witanctl, etcdctl, tarball, variable2 cli.API
 	}{
 		{"get k", 2, 2, 3, 2},
-		{"get k end", 2, 2, 3, 2},
+		{"get k end", 2, 3, 3, 2},
+		{"get k end --api 2", 2, 2, 2, 2},
+		{"get k end --quorum", 2, 2, 2, 2},
+		{"get k end more", 2, 2, 3, 2},
+		{"watch k -- go", 2, 3, 3, 2},
+		{"watch k end -- go --hex", 2, 3, 3, 2},
+		{"watch k --recursive -- go", 2, 2, 2, 2},
+		{"watch k end", 2, 2, 3, 2},
+		{"watch k --", 2, 2, 3, 2},
+		{"watch -- k", 2, 2, 3, 2},
 		{"get k --prefix", 0, 3, 3, 3},
 		{"get k -wjson", 0, 3, 3, 3},
 		{"get k --quorum", 2, 2, 2, 2},
@@ -147,6 +156,8 @@ func TestChoiceOfAPI(t *testing.T) {
 		{"lock n -- go --hex", 2, 3, 3, 2},
 		{"lock n --password x -- go", 0, 3, 3, 0},
 		{"lock n --api 2 -- go", 2, 2, 2, 2},
+		{"lock n --limit 2 -- go", 2, 3, 3, 2}, // v3 rejects the limit when it runs
+		{"lock n --limit 2 --api 2 -- go", 2, 2, 2, 2},
 		{"elect n p -- go", 2, 3, 3, 2},
 		{"elect n -w", 2, 0, 2, 2},
 		{"member list -o json", 2, 2, 3, 2},

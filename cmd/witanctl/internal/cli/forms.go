@@ -2,7 +2,6 @@ package cli
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -29,11 +28,10 @@ func (l *commandLine) isOnlyV2(group *cobra.Command, args []string) bool {
 	switch strings.Join(l.words, " ") {
 	case "member add", "member update": // v3 has the URLs in a flag
 		return l.operands == 2
-	case "elect": // v3 needs a proposal or --listen
-		return v2Flag || l.operands == 1
-	case "lock": // a lock of v3 has one holder
-		limit, _ := strconv.Atoi(l.values["limit"]) // 0 without the flag
-		return v2Flag || limit > 1
+	case "elect": // an observer; v3 needs a proposal or --listen
+		return l.operands == 1
+	case "lock": // in v2 it would not exclude the holders that obey the variable, so v3 must reject the line
+		return false
 	}
 	return v2Flag
 }

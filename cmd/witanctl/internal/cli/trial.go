@@ -24,10 +24,11 @@ type trial struct {
 	progress progress
 	operands int
 	writeOut bool // the line has -w or --write-out
+	command  bool // there are operands both before and after "--"
 }
 
-// isMeantForV3 reports whether v3 understands more of a command line than v2 does. Except for "member -w", it is
-// therefore false for every line that v2 accepts.
+// isMeantForV3 reports whether v3 understands more of a command line than v2 does. Of the lines that v2 accepts, it is
+// true only for those that hasV3Form lists.
 func (a *App) isMeantForV3(line commandLine, args []string) bool {
 	// Under its own name, witanctl rejects a flag of v3 instead of switching to other keys or users.
 	// The members are the same in both APIs.
@@ -37,13 +38,27 @@ func (a *App) isMeantForV3(line commandLine, args []string) bool {
 	}
 	v2 := a.tryAs(2, args)
 	if v2.progress == accepted {
-		// etcd's etcdctl has -w only in v3, so the script is going to parse v3's output.
-		return member && v2.writeOut && a.IsEtcdctl() && !a.APIChosen && a.tryAs(3, args).progress == accepted
+		isOpen := a.IsEtcdctl() && !a.APIChosen
+		return isOpen && v2.hasV3Form(line.words) && a.tryAs(3, args).progress == accepted
 	}
 	if v2.progress == badOperands && v2.operands == 0 {
 		return false // v3 needs an operand too, but may notice that only when it runs
 	}
 	return a.tryAs(3, args).progress > v2.progress
+}
+
+// hasV3Form reports whether a line that v2 accepts has a form that etcd's etcdctl understands only in v3. v2 would print
+// other output, or ignore the end of the range or the command.
+func (t trial) hasV3Form(words []string) bool {
+	switch Arg(words, 0, "") {
+	case "member":
+		return t.writeOut
+	case "get":
+		return t.operands == 2
+	case "watch":
+		return t.command
+	}
+	return false
 }
 
 // tryAs parses a command line for one API. It uses a tree of its own, because parsing sets the flags' variables.
@@ -68,6 +83,8 @@ func (a *App) tryAs(api API, args []string) trial {
 	}
 	operands := cmd.Flags().Args()
 	result := trial{progress: accepted, operands: len(operands), writeOut: cmd.Flags().Changed("write-out")}
+	dash := cmd.ArgsLenAtDash()
+	result.command = 0 < dash && dash < len(operands)
 	if cmd.ValidateArgs(operands) != nil || cmd.PreRunE != nil && cmd.PreRunE(cmd, operands) != nil {
 		result.progress = badOperands
 	}
