@@ -13,7 +13,7 @@ func optionsCommand(app *cli.App) *cobra.Command {
 		Example: "  witanctl options",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return app.Printf("%s", cmd.Root().PersistentFlags().FlagUsages())
+			return app.Printf("%s", cli.FlagUsages(cmd.Root().PersistentFlags()))
 		},
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -81,5 +82,31 @@ func TestDurationsTakeDays(t *testing.T) {
 		if err := errors.Join(err, value.Set("2d")); err != nil || value.String() != "48h0m0s" {
 			t.Errorf("%s 2d: %s, %v", line, value, err)
 		}
+	}
+}
+
+func TestHelpShowsPlainSwitches(t *testing.T) {
+	for line, flag := range map[string]string{
+		"--help": "--version", "ls --help": "--help", "help ls": "--recursive", "user": "--no-sync", "v3 get -h": "--prefix", "options": "--hex",
+	} {
+		var out strings.Builder
+		app := &cli.App{NewRoot: newRoot, Stdout: &out, Stderr: io.Discard}
+		app.Run(t.Context(), newRoot(app), strings.Fields(line))
+		if help := out.String(); !strings.Contains(help, flag+"  ") || strings.Contains(help, "true|false") {
+			t.Errorf("%s does not show a plain %s:\n%s", line, flag, help)
+		}
+	}
+	if strings.Contains(manual.Reference(newRoot(&cli.App{})), "true|false") {
+		t.Error("the reference shows switches with values")
+	}
+}
+
+func TestManPagesShowPlainSwitches(t *testing.T) {
+	dir := t.TempDir()
+	app := &cli.App{NewRoot: newRoot, Stdout: io.Discard, Stderr: t.Output()}
+	app.Run(t.Context(), newRoot(app), []string{"man", dir})
+	page, err := os.ReadFile(filepath.Join(dir, "witanctl-ls.1"))
+	if err != nil || !strings.Contains(string(page), "--recursive\\fP\n") {
+		t.Errorf("no plain --recursive: %v\n%s", err, page)
 	}
 }

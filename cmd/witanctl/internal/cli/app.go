@@ -41,6 +41,7 @@ func (a *App) Run(ctx context.Context, root *cobra.Command, args []string) int {
 	root.SetOut(a.Stdout)
 	root.SetErr(a.Stderr)
 	root.SilenceErrors, root.SilenceUsage = true, true
+	usePlainSwitches(root)
 	args, err := a.dispatch(root, args)
 	if err != nil {
 		return a.report(ctx, root, err)

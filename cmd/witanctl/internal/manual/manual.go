@@ -6,10 +6,13 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/cobra/doc"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 )
 
 // Marker ends the part of docs/cli.md that is written by hand.
@@ -29,7 +32,25 @@ func writeManPages(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	root := cmd.Root()
-	return doc.GenManTree(root, &doc.GenManHeader{Section: "1", Source: "witan " + root.Version, Manual: "Witan Manual"}, args[0])
+	return writeManTree(root, doc.GenManHeader{Section: "1", Source: "witan " + root.Version, Manual: "Witan Manual"}, args[0])
+}
+
+// writeManTree is doc.GenManTree with plain switches. cobra would print "--flag[=false]".
+func writeManTree(cmd *cobra.Command, header doc.GenManHeader, dir string) error {
+	for _, sub := range cmd.Commands() {
+		if !sub.IsAvailableCommand() {
+			continue
+		}
+		if err := writeManTree(sub, header, dir); err != nil {
+			return err
+		}
+	}
+	var page strings.Builder
+	if err := doc.GenMan(cmd, &header, &page); err != nil {
+		return err
+	}
+	file := filepath.Join(dir, strings.ReplaceAll(cmd.CommandPath(), " ", "-")+"."+header.Section)
+	return os.WriteFile(file, []byte(strings.ReplaceAll(page.String(), `\fP[=false]`, `\fP`)), 0o644) //nolint:gosec // man pages are public
 }
 
 func updatePage(cmd *cobra.Command, args []string) error {
@@ -57,15 +78,15 @@ func Reference(root *cobra.Command) string {
 		fmt.Fprintf(&index, "| %s | %s |\n", title, strings.Join(links, ", "))
 	}
 	return fmt.Sprintf("\n## Commands\n\n| subject | commands |\n|---|---|\n%s\n## Global flags\n\n```text\n%s```\n%s",
-		&index, root.PersistentFlags().FlagUsages(), &details)
+		&index, cli.FlagUsages(root.PersistentFlags()), &details)
 }
 
 func describe(out *strings.Builder, cmd *cobra.Command) {
 	fmt.Fprintf(out, "\n### %s\n\n%s\n", cmd.CommandPath(), strings.TrimSpace(cmp.Or(cmd.Long, cmd.Short+".")))
 	if !cmd.HasSubCommands() {
-		fmt.Fprintf(out, "\n```text\n%s %s\n%s```\n", cmd.Parent().CommandPath(), cmd.Use, cmd.LocalFlags().FlagUsages())
+		fmt.Fprintf(out, "\n```text\n%s %s\n%s```\n", cmd.Parent().CommandPath(), cmd.Use, cli.FlagUsages(cmd.LocalFlags()))
 	} else if cmd.HasAvailablePersistentFlags() {
-		fmt.Fprintf(out, "\n```text\n%s```\n", cmd.PersistentFlags().FlagUsages())
+		fmt.Fprintf(out, "\n```text\n%s```\n", cli.FlagUsages(cmd.PersistentFlags()))
 	}
 	if cmd.Example != "" {
 		fmt.Fprintf(out, "\n```sh%s\n```\n", strings.ReplaceAll("\n"+cmd.Example, "\n  ", "\n"))
