@@ -20,7 +20,7 @@ func userCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{Use: "user", Short: "Manage users"}
 	cmd.AddCommand(&cobra.Command{
 		Use: "add USER[:PASSWORD]", Short: "Create a user, prompting for the password if you omit it",
-		Long:    "Create a user, prompting for the password if you omit it. The user name ends at the first colon.\nIf the user already exists, witanctl replaces the password and prints a warning.",
+		Long:    "Create a user, prompting for the password if you omit it. The user name ends at the first colon.\nIf the user already exists, the command fails. Under the name etcdctl, it replaces the password, as in etcd.",
 		Example: "  witanctl user add alice\n  witanctl user add deploy < password.txt",
 		PreRunE: one, RunE: func(cmd *cobra.Command, args []string) error {
 			app.WaitForServer(cmd)
@@ -58,7 +58,8 @@ func (u userCommands) setPassword(ctx context.Context, arg string, create bool) 
 	}
 	// The server would create a user whose name is mistyped, and change the password of one that exists.
 	users, err := d.Users(ctx)
-	if err != nil && !create {
+	mayReplace := create && u.IsEtcdctl() // as in etcd
+	if err != nil && !mayReplace {
 		return err
 	}
 	name, password, given := strings.Cut(arg, ":")
@@ -72,6 +73,10 @@ func (u userCommands) setPassword(ctx context.Context, arg string, create bool) 
 		otherapi.Found(ctx, false)
 		return fmt.Errorf("there is no user %s; see 'witanctl user list'", name)
 	}
+	mustBeNew := create && !mayReplace
+	if mustBeNew && hasUser(users, name) {
+		return errUserExists(name)
+	}
 	if !given {
 		if password, err = u.AskNewPassword(ctx, "New password: "); err != nil {
 			return err
@@ -79,6 +84,14 @@ func (u userCommands) setPassword(ctx context.Context, arg string, create bool) 
 	}
 	ctx, cancel := u.Bounded(ctx)
 	defer cancel()
+	if mustBeNew && !given { // the prompt may have been open for long
+		if users, err = d.Users(ctx); err != nil {
+			return err
+		}
+		if hasUser(users, name) {
+			return errUserExists(name)
+		}
+	}
 	if err := d.SetUser(ctx, name, password); err != nil {
 		return err
 	}
@@ -96,6 +109,10 @@ func (u userCommands) setPassword(ctx context.Context, arg string, create bool) 
 		defer otherapi.HintNewUser(ctx, u.App)
 	}
 	return u.Result(map[string]string{"user": name}, "User %s created", name)
+}
+
+func errUserExists(name string) error {
+	return fmt.Errorf("the user %s already exists; to change its password, use 'witanctl user passwd'", name)
 }
 
 func (u userCommands) list(ctx context.Context, d directory, _ []string) error {
