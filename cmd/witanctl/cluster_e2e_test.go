@@ -16,7 +16,8 @@ import (
 func TestE2EMemberFailure(t *testing.T) {
 	cluster := binaries.StartCluster(t, 3)
 	gateway := binaries.StartGateway(t, cluster[2])
-	runClusterScript(t, "failure", cluster, "URL2="+cluster[2].URL, "GATEWAY="+gateway.URL, "WITAN="+binaries.Binary(t, "witan"))
+	runClusterScript(t, "failure", cluster, "URL2="+cluster[2].URL, "GATEWAY="+gateway.URL, "HEALTHY="+binaries.Start(t).URL,
+		"WITAN="+binaries.Binary(t, "witan"), "WITANCTL="+binaries.Binary(t, "witanctl"))
 }
 
 func TestE2EStaleReads(t *testing.T) {

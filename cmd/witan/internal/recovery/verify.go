@@ -55,7 +55,7 @@ An idle member writes to its archive only once a minute, so set --max-age above 
 func defineVerify(flags *flag.FlagSet) command.Run {
 	c := verifyCommand{started: time.Now()}
 	flags.Func("identity", identityHelp, appendTo(&c.identityFiles))
-	flags.Func("max-age", "fail if an archive or a backup is older than this, such as 5m or 2d", c.setMaxAge)
+	flags.Func("max-age", "fail if an archive or a backup is older than this, such as 5m or 2d, or if the backup was made without a quorum", c.setMaxAge)
 	return func(ctx context.Context, call *command.Call) error {
 		if c.path = call.Source; c.path == "" {
 			return command.Usagef("verify needs the path of a backup or of a data directory")
@@ -158,6 +158,8 @@ func (c *verifyCommand) verifyBackup(ctx context.Context, r io.Reader, stdout io
 		return err
 	case found.Etcd != nil && c.maxAge > 0:
 		return fmt.Errorf("%w; a snapshot of etcd has no date", errHasNoAge)
+	case found.NoQuorum && c.maxAge > 0:
+		return errors.New("the backup was made without a quorum, so its data may be older than --max-age; make one at a member that has a quorum")
 	}
 	return c.checkAge("the backup was made", c.started.Sub(found.Time))
 }

@@ -30,6 +30,8 @@ const (
 	stallTimeout = time.Minute
 )
 
+var errNoQuorum = errors.New("no endpoint has a quorum")
+
 func saveCommand(app *cli.App) *cobra.Command {
 	var stale bool
 	cmd := &cobra.Command{
@@ -40,9 +42,9 @@ appears only after the download is complete and its checksum is verified. The
 command also works against etcd, and "witan restore" accepts snapshots from either
 server.
 
-If the member has no quorum, witanctl downloads its local data and prints a
-warning. Because that data may be out of date, it overwrites an existing FILE only
-if you pass --stale.`,
+If no endpoint has a quorum, the command fails. With --stale, it accepts one
+member's local data, which may lack acknowledged writes. Under the name etcdctl,
+it needs --stale only to overwrite an existing FILE with such data.`,
 		Example: "  witanctl snapshot save snapshot.db",
 		PreRunE: cli.V3Args(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -57,7 +59,7 @@ if you pass --stale.`,
 			return app.Printf("Snapshot saved at %s\n%s", args[0], version)
 		},
 	}
-	cmd.Flags().BoolVar(&stale, "stale", false, "overwrite an existing FILE even if the data comes from a member without a quorum")
+	cmd.Flags().BoolVar(&stale, "stale", false, "accept the local data of a member without a quorum")
 	return cmd
 }
 
@@ -75,9 +77,8 @@ func save(ctx context.Context, app *cli.App, file string, stale bool) (version s
 		return "", err
 	}
 	defer temp.Discard()
-	err = app.DoV3(ctx, func(ctx context.Context, c *clientv3.Client) (err error) {
-		version, err = download(ctx, app, c, temp, func() error { return checkStale(file, stale) })
-		return err
+	version, err = downloadFromAny(ctx, app, func(ctx context.Context, c *clientv3.Client) (string, error) {
+		return download(ctx, app, c, temp, func() error { return checkStale(app, file, stale) })
 	})
 	if err != nil {
 		return "", err
@@ -86,15 +87,51 @@ func save(ctx context.Context, app *cli.App, file string, stale bool) (version s
 }
 
 // checkStale returns an error unless the copy of a member without a quorum may be saved as file.
-func checkStale(file string, allowed bool) error {
-	if _, err := os.Stat(file); err == nil && !allowed {
-		return fmt.Errorf("%s exists and is kept, because it may be newer than a copy without a quorum; name another file, or add --stale to replace it", file)
+func checkStale(app *cli.App, file string, allowed bool) error {
+	if allowed {
+		return nil
+	}
+	if !app.IsEtcdctl() {
+		return fmt.Errorf("%w, so a snapshot could lack acknowledged writes; add --stale to save one member's local data anyway", errNoQuorum)
+	}
+	// etcd's runbooks for a lost quorum begin with a snapshot of a survivor.
+	if _, err := os.Stat(file); err == nil {
+		return fmt.Errorf("%w; %s exists and is kept, because it may be newer; name another file, or add --stale to replace it", errNoQuorum, file)
 	}
 	return nil
 }
 
-// download copies a snapshot to out. Its last message is the SHA-256 of all the others. It fails with
-// the error of onStale if the member had no quorum.
+// downloadFromAny calls fetch at any endpoint. If that member is cut off, it looks for one with a quorum.
+func downloadFromAny(ctx context.Context, app *cli.App, fetch func(context.Context, *clientv3.Client) (string, error)) (version string, _ error) {
+	dialer, err := app.Connection.V3Dialer(ctx, app)
+	if err != nil {
+		return "", err
+	}
+	try := func(endpoints ...string) (reached bool, _ error) {
+		c, err := dialer.Dial(ctx, endpoints...)
+		if err != nil {
+			return false, err
+		}
+		defer c.Close()
+		ctx, cancel := app.Bounded(ctx)
+		defer cancel()
+		version, err = fetch(ctx, c)
+		return true, err
+	}
+	_, first := try(dialer.Endpoints...)
+	if !errors.Is(first, errNoQuorum) || len(dialer.Endpoints) == 1 {
+		return version, first
+	}
+	for _, endpoint := range dialer.Endpoints {
+		if reached, err := try(endpoint); reached && !errors.Is(err, errNoQuorum) {
+			return version, err
+		}
+	}
+	return "", first
+}
+
+// download copies a snapshot to out. Its last message is the SHA-256 of all the others. If the member has
+// no quorum, it fails with the error of onStale before it writes anything.
 func download(ctx context.Context, app *cli.App, c *clientv3.Client, out io.Writer, onStale func() error) (version string, _ error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -111,11 +148,6 @@ func download(ctx context.Context, app *cli.App, c *clientv3.Client, out io.Writ
 		chunk, err := stream.Recv()
 		switch timely := stalled.Stop(); {
 		case errors.Is(err, io.EOF) && bytes.Equal(hash.Sum(nil), last):
-			if header, _ := stream.Header(); len(header.Get(backup.NoQuorumHeader)) > 0 {
-				progress.Clear()
-				app.Warnf("Warning: %s.", backup.NoQuorumWarning)
-				return version, onStale()
-			}
 			return version, nil
 		case errors.Is(err, io.EOF):
 			return "", errors.New("the snapshot does not have the checksum that the member sent")
@@ -124,6 +156,12 @@ func download(ctx context.Context, app *cli.App, c *clientv3.Client, out io.Writ
 		case err != nil:
 			return "", err
 		}
+		if size == 0 && lacksQuorum(stream) {
+			if err := onStale(); err != nil {
+				return "", err
+			}
+			app.Warnf("Warning: %s.", backup.NoQuorumWarning)
+		}
 		if _, err := out.Write(chunk.Blob); err != nil {
 			return "", err
 		}
@@ -131,4 +169,10 @@ func download(ctx context.Context, app *cli.App, c *clientv3.Client, out io.Writ
 		last, size, version = chunk.Blob, size+uint64(len(chunk.Blob)), cmp.Or(version, chunk.Version)
 		progress.Updatef("%s", humanize.Bytes(size))
 	}
+}
+
+// lacksQuorum reports whether a stream that has delivered a message comes from a member without a quorum.
+func lacksQuorum(stream pb.Maintenance_SnapshotClient) bool {
+	header, _ := stream.Header() // it has arrived before the message
+	return len(header.Get(backup.NoQuorumHeader)) > 0
 }
