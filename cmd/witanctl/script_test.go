@@ -46,6 +46,8 @@ func TestRestore(t *testing.T) { runScripts(t, "restore", "--snapshot-format", "
 
 func TestUsers(t *testing.T) { runScripts(t, "users", "--bcrypt-cost", "4") }
 
+func TestAccounts(t *testing.T) { runScripts(t, "accounts/*", "--bcrypt-cost", "4") }
+
 func TestDeployerRoles(t *testing.T) { runScripts(t, "deployer", "--bcrypt-cost", "4") }
 
 func TestUnprotectedV2(t *testing.T) {

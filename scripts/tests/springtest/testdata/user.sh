@@ -2,9 +2,4 @@
 # Creates the limited user of docs/spring.md. Its password is read from standard input.
 set -euo pipefail
 
-witanctl user add shop
-witanctl role add shop
-witanctl role grant shop --path '/production/shop/*' --read
-witanctl role grant shop --path '/services/orders/*' --read
-witanctl role grant shop --path '/services/shop/*' --readwrite
-witanctl user grant shop --roles shop
+witanctl user add shop --read '/production/shop/*' --read '/services/orders/*' --readwrite '/services/shop/*'

@@ -19,6 +19,17 @@ func hasUser(users []client.User, name string) bool {
 	return slices.ContainsFunc(users, func(user client.User) bool { return user.Name == name })
 }
 
+func hasRole(roles []client.Role, name string) bool {
+	return slices.ContainsFunc(roles, func(role client.Role) bool { return role.Name == name })
+}
+
+// adviseOnColon warns of an argument USER:PASSWORD that could be split elsewhere.
+func adviseOnColon(app *cli.App, name, password string) {
+	if strings.Contains(password, ":") {
+		warnf(app, "a name ends at the first colon, so the user is %q and the rest is the password", name)
+	}
+}
+
 func adviseOnName(app *cli.App, name string) {
 	if strings.TrimSpace(name) != name {
 		warnf(app, "the name %q begins or ends with white space", name)
@@ -29,7 +40,7 @@ func adviseOnName(app *cli.App, name string) {
 func adviseOnRoles(ctx context.Context, app *cli.App, d directory, granted []string) {
 	roles, err := d.Roles(ctx)
 	for _, name := range granted {
-		if err == nil && !slices.ContainsFunc(roles, func(role client.Role) bool { return role.Name == name }) {
+		if err == nil && !hasRole(roles, name) {
 			otherapi.Found(ctx, false)
 			warnf(app, "the role %q does not exist, so it allows nothing until it is created", name)
 		}
@@ -40,23 +51,11 @@ func adviseOnRoles(ctx context.Context, app *cli.App, d directory, granted []str
 func holdersOf(ctx context.Context, d directory, role string) (names []string) {
 	users, _ := d.Users(ctx)
 	for _, user := range users {
-		if slices.ContainsFunc(user.Roles, func(r client.Role) bool { return r.Name == role }) {
+		if hasRole(user.Roles, role) {
 			names = append(names, user.Name)
 		}
 	}
 	return names
-}
-
-// adviseOnPattern warns of a granted pattern that matches less than it seems to.
-func adviseOnPattern(app *cli.App, pattern string) {
-	switch prefix := strings.TrimSuffix(pattern, "*"); {
-	case strings.ContainsAny(prefix, "*?[{") || strings.HasSuffix(pattern, "/.*"):
-		warnf(app, "only a final * is a wildcard, so %q matches its other characters literally", pattern)
-	case strings.HasSuffix(pattern, "/"):
-		warnf(app, "%q matches only the directory itself; for the keys in it use --path %s", pattern, cli.ShellQuote(pattern+"*"))
-	case strings.TrimSpace(prefix) != prefix:
-		warnf(app, "the pattern %q has white space at its end", pattern)
-	}
 }
 
 // adviseOnRevocation warns of what a role did not have before, and of what it keeps by another pattern.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/witan-kv/witan/cmd/witanctl/internal/account"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
 	"github.com/witan-kv/witan/openapi/client"
@@ -100,7 +101,7 @@ func (r roleCommands) grant(ctx context.Context, d directory, role string, acces
 		return err
 	}
 	for _, pattern := range patternsOf(access) {
-		adviseOnPattern(r.App, pattern)
+		account.AdviseOnPattern(r.App, "--path", pattern)
 	}
 	if role == "guest" && isV2(d) && otherapi.V2GuardsV3(ctx, r.App) {
 		warnf(r.App, "this also opens the matching v3 keys to clients without credentials")
@@ -156,6 +157,15 @@ func (r roleCommands) changeCommand(verb, short string, change func(context.Cont
 	return cmd
 }
 
+// canonicalPattern spells a pattern as v2 spells its keys.
+func canonicalPattern(pattern string) string {
+	canonical := client.CleanKey(pattern)
+	if strings.HasSuffix(pattern, "/") && canonical != "/" {
+		canonical += "/"
+	}
+	return canonical
+}
+
 type accessFlags struct {
 	paths             []string
 	read, write, both bool
@@ -167,11 +177,7 @@ func (f accessFlags) access() (client.Access, error) {
 		return client.Access{}, cli.Plainf("No path specified; please use `--path`")
 	}
 	for _, pattern := range patterns {
-		canonical := client.CleanKey(pattern)
-		if strings.HasSuffix(pattern, "/") && canonical != "/" {
-			canonical += "/"
-		}
-		if pattern != canonical {
+		if canonical := canonicalPattern(pattern); pattern != canonical {
 			return client.Access{}, cli.Plainf("Not canonical path; please use `--path=%s`", canonical)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/witan-kv/witan/cmd/witanctl/internal/account"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
 	"github.com/witan-kv/witan/openapi/client"
@@ -18,15 +19,7 @@ type userCommands struct{ *cli.App }
 func userCommand(app *cli.App) *cobra.Command {
 	u, one := userCommands{app}, cli.PlainArgs(1, needUser)
 	cmd := &cobra.Command{Use: "user", Short: "Manage users"}
-	cmd.AddCommand(&cobra.Command{
-		Use: "add USER[:PASSWORD]", Short: "Create a user, prompting for the password if you omit it",
-		Long:    "Create a user, prompting for the password if you omit it. The user name ends at the first colon.\nIf the user already exists, the command fails. Under the name etcdctl, it replaces the password, as in etcd.",
-		Example: "  witanctl user add alice\n  witanctl user add deploy < password.txt",
-		PreRunE: one, RunE: func(cmd *cobra.Command, args []string) error {
-			app.WaitForServer(cmd)
-			return cli.Plain(u.setPassword(cmd.Context(), args[0], true))
-		},
-	}, &cobra.Command{
+	cmd.AddCommand(u.addCommand(), &cobra.Command{
 		Use: "passwd USER", Short: "Change the password of a user", Example: "  witanctl -u root user passwd alice",
 		PreRunE: one, RunE: func(cmd *cobra.Command, args []string) error {
 			app.WaitForServer(cmd)
@@ -44,6 +37,30 @@ func userCommand(app *cli.App) *cobra.Command {
 	},
 		u.changeCommand("grant", "Grant roles to a user", u.grant),
 		u.changeCommand("revoke", "Revoke roles from a user", u.revoke))
+	return cmd
+}
+
+func (u userCommands) addCommand() *cobra.Command {
+	var grants account.Grants
+	cmd := &cobra.Command{
+		Use:   "add USER[:PASSWORD]",
+		Short: "Create a user, prompting for the password if you omit it",
+		Long: `Create a user, prompting for the password if you omit it. The user name ends at
+the first colon. If the user already exists, the command fails. Under the name
+etcdctl, it replaces the password instead, as in etcd.
+
+` + account.Help,
+		Example: "  witanctl user add shop --read '/shop/*' --readwrite '/services/shop/*'\n  witanctl user add deploy < password.txt",
+		PreRunE: cli.PlainArgs(1, needUser),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			u.WaitForServer(cmd)
+			if grants.Given() {
+				return cli.Plain(u.addAccount(cmd.Context(), args[0], &grants))
+			}
+			return cli.Plain(u.setPassword(cmd.Context(), args[0], true))
+		},
+	}
+	grants.Bind(cmd.Flags())
 	return cmd
 }
 
@@ -75,7 +92,7 @@ func (u userCommands) setPassword(ctx context.Context, arg string, create bool) 
 	}
 	mustBeNew := create && !mayReplace
 	if mustBeNew && hasUser(users, name) {
-		return errUserExists(name)
+		return account.UserExists(u.Program(), name)
 	}
 	if !given {
 		if password, err = u.AskNewPassword(ctx, "New password: "); err != nil {
@@ -89,14 +106,14 @@ func (u userCommands) setPassword(ctx context.Context, arg string, create bool) 
 			return err
 		}
 		if hasUser(users, name) {
-			return errUserExists(name)
+			return account.UserExists(u.Program(), name)
 		}
 	}
 	if err := d.SetUser(ctx, name, password); err != nil {
 		return err
 	}
-	if given && strings.Contains(password, ":") {
-		warnf(u.App, "a name ends at the first colon, so the user is %q and the rest is the password", name)
+	if given {
+		adviseOnColon(u.App, name, password)
 	}
 	if !create {
 		return u.Result(map[string]string{"user": name}, "Password updated")
@@ -109,10 +126,6 @@ func (u userCommands) setPassword(ctx context.Context, arg string, create bool) 
 		defer otherapi.HintNewUser(ctx, u.App)
 	}
 	return u.Result(map[string]string{"user": name}, "User %s created", name)
-}
-
-func errUserExists(name string) error {
-	return fmt.Errorf("the user %s already exists; to change its password, use 'witanctl user passwd'", name)
 }
 
 func (u userCommands) list(ctx context.Context, d directory, _ []string) error {

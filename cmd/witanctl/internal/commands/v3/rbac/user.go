@@ -9,6 +9,7 @@ import (
 	"go.etcd.io/etcd/api/v3/authpb"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/witan-kv/witan/cmd/witanctl/internal/account"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/commands/v3/output"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
@@ -18,15 +19,18 @@ type users struct {
 	app                             *cli.App
 	password                        string
 	interactive, noPassword, detail bool
+	grants                          account.Grants
 }
 
 func userCommand(app *cli.App) *cobra.Command {
 	u, one, two := &users{app: app}, cli.V3Args(1, 1), cli.V3Args(2, 2)
 	add := &cobra.Command{
 		Use: "add USER[:PASSWORD]", Short: "Create a v3 user, prompting for the password if you omit it",
-		Example: "  witanctl v3 user add alice\n  witanctl v3 user add deploy --interactive=false < password.txt",
+		Long:    "Create a v3 user, prompting for the password if you omit it.\n\n" + account.Help,
+		Example: "  witanctl v3 user add shop --read 'shop/*' --readwrite '/services/shop/*'\n  witanctl v3 user add deploy --interactive=false < password.txt",
 		PreRunE: one, RunE: u.add,
 	}
+	u.grants.Bind(add.Flags())
 	add.Flags().StringVar(&u.password, "new-user-password", "", "the new user's `password`; with this flag, the user name may contain a colon")
 	add.Flags().BoolVar(&u.noPassword, "no-password", false, "create a user without a password, who is identified by the common name of a client certificate")
 	passwd := &cobra.Command{
@@ -63,18 +67,29 @@ func (u *users) add(cmd *cobra.Command, args []string) (err error) {
 	if u.noPassword && password != "" {
 		return cli.BadArgsf("--no-password and --new-user-password exclude each other")
 	}
-	if !u.noPassword && password == "" {
-		var given bool
+	given := u.noPassword || password != ""
+	if !given {
 		if name, password, given = strings.Cut(name, ":"); name == "" {
 			return cli.BadArgsf("empty user name is not allowed")
-		} else if !given {
-			password, err = u.askPassword(cmd.Context(), name)
 		}
 	}
-	if err != nil {
-		return err
+	if u.grants.Given() {
+		if err := u.grants.Validate(name); err != nil {
+			return cli.BadArgsf("%v", err)
+		}
+	}
+	if !given {
+		if password, err = u.askPassword(cmd.Context(), name); err != nil {
+			return err
+		}
+	}
+	if u.grants.Given() && !u.noPassword && password == "" {
+		return cli.BadArgsf("empty password")
 	}
 	err = change(u.app, func(ctx context.Context, c pb.AuthClient, _ []string) (output.Result, error) {
+		if u.grants.Given() {
+			return u.addAccount(ctx, c, name, password)
+		}
 		r, err := c.UserAdd(ctx, &pb.AuthUserAddRequest{Name: name, Password: password, Options: &authpb.UserAddOptions{NoPassword: u.noPassword}})
 		return output.Line(r, "User %s created", name), err
 	})(cmd, args)
