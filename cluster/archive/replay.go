@@ -20,6 +20,7 @@ const lookAheadTimeout = 3 * time.Second
 type Replayed struct {
 	Chain
 	History  string    // as Reader.Founding selects it
+	Since    time.Time // of the oldest file of that history
 	At       time.Time // never Latest
 	Entries  int       // the records that were read after the base
 	Index    uint64    // of v2
@@ -46,7 +47,7 @@ func (r *Reader) Replay(ctx context.Context, at time.Time, w io.Writer) (Replaye
 		if !ok {
 			return Replayed{}, errors.Join(append(plan.faults, r.unavailable(f, at))...)
 		}
-		result := Replayed{Chain: plan.run.base.Chain, History: f.id(), At: plan.at}
+		result := Replayed{Chain: plan.run.base.Chain, History: f.id(), Since: f.since(), At: plan.at}
 		exact := false
 		err := r.play(ctx, plan.run, plan.at, func(s State, record *Record) error {
 			result.Entries++
@@ -69,6 +70,11 @@ func (r *Reader) Replay(ctx context.Context, at time.Time, w io.Writer) (Replaye
 			return result, err
 		}
 	}
+}
+
+// since returns the time of the oldest listed file.
+func (f founding) since() time.Time {
+	return slices.MinFunc(f, func(a, b *chainFiles) int { return a.extent.From.Compare(b.extent.From) }).extent.From
 }
 
 // nextChange replays s further, up to its first change within r.LookAhead. That is only for a remark, so it ignores failures.

@@ -58,7 +58,7 @@ func TestNewerThan(t *testing.T) {
 		{"b-d-", "e", 9, 9, 200, false, false},
 	} {
 		b := newStored(c.prefix, c.index, c.revision, time.Unix(c.second, 0)).withFounding(c.founding)
-		if name, same := NewerThan(&got, []string{archive.Root, b.name}); (name == b.name) != c.newer || same != c.same {
+		if name, same := NewerThan(&got, []string{archive.Root, b.name}, nil); (name == b.name) != c.newer || same != c.same {
 			t.Errorf("%s: %q, %t", b.name, name, same)
 		}
 	}

@@ -86,10 +86,17 @@ func (f rootFolder) List(ctx context.Context, prefix string) ([]string, error) {
 // namePrefix captures what precedes the index in a backup's name, and in that the member.
 var namePrefix = regexp.MustCompile(`^((.*)-[0-9a-f]+-)\d{20}-`)
 
-// NewerThan returns the newest scheduled backup among names that has more than a replay, or "". Within a founding the
-// index and the revision decide. Failing that it returns a later backup of the same member from another founding.
-func NewerThan(got *archive.Replayed, names []string) (name string, sameFounding bool) {
+// NewerThan returns the newest backup that has more than a replay, or "". It considers the scheduled backups among
+// names, and the result of ReadManual. Within a founding the index and the revision decide. Failing that it returns a
+// later scheduled backup of the same member from another founding.
+func NewerThan(got *archive.Replayed, names []string, manual []Manual) (name string, sameFounding bool) {
 	var ahead, later []stored
+	replayed := stored{index: got.Index, revision: got.Revision}
+	for _, b := range manual {
+		if b.mayContinue(got) && b.isAheadOf(replayed) {
+			ahead = append(ahead, b.stored)
+		}
+	}
 	for _, name := range names {
 		m := namePrefix.FindStringSubmatch(name)
 		if m == nil {
@@ -99,7 +106,7 @@ func NewerThan(got *archive.Replayed, names []string) (name string, sameFounding
 			same := b.founding == got.Founding && strings.HasSuffix(m[1], fmt.Sprintf("-%x-", got.ClusterID))
 			switch {
 			case slices.Contains(names, name+keepSuffix): // from before a set-back
-			case same && b.isAheadOf(stored{index: got.Index, revision: got.Revision}):
+			case same && b.isAheadOf(replayed):
 				ahead = append(ahead, b)
 			case !same && m[2] == url.PathEscape(got.Member) && b.created.After(got.At):
 				later = append(later, b)

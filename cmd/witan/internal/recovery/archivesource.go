@@ -113,7 +113,7 @@ func (a *archiveSource) replay(ctx context.Context, at askedMoment, scratch stri
 			r.LookAhead = nearChange
 		}
 		if got, err = r.Replay(ctx, at.Time, w); err == nil && at.Equal(archive.Latest) {
-			err = a.checkNewerBackup(ctx, r.Target, &got, stderr)
+			err = a.checkNewerBackup(ctx, r, &got, stderr)
 		}
 		if errors.Is(err, archive.ErrEndLost) || errors.Is(err, archive.ErrNoMoment) {
 			return errors.Join(err, adviseBackup(ctx, r.Target))
@@ -135,15 +135,17 @@ func (a *archiveSource) replay(ctx context.Context, at askedMoment, scratch stri
 	return got, err
 }
 
-// checkNewerBackup fails if scheduled backups may have gone on after the archive. The replay does not take
+// checkNewerBackup fails if a backup beside the archive has changes that it lacks. The replay does not take
 // such a backup by itself, because the other members are restored with the moment that it prints.
-func (a *archiveSource) checkNewerBackup(ctx context.Context, target archive.Target, got *archive.Replayed, stderr io.Writer) error {
+func (a *archiveSource) checkNewerBackup(ctx context.Context, r *archive.Reader, got *archive.Replayed, stderr io.Writer) error {
+	target := r.Target
 	anyway := "to use the archive anyway, replace --at latest with --at " + timefmt.Format(got.At, a.zone)
 	names, err := target.List(ctx, "")
 	if err != nil {
 		return fmt.Errorf("cannot look for a newer backup beside the archive: %w\n%s", err, anyway)
 	}
-	switch name, sameFounding := backups.NewerThan(got, names); {
+	manual := backups.ReadManual(ctx, target, names, r.Identities, r.Warn)
+	switch name, sameFounding := backups.NewerThan(got, names, manual); {
 	case sameFounding:
 		return fmt.Errorf("a newer backup has changes that the archive lacks; to keep them, use this file instead, and restore it without --at: %s\n%s",
 			shell.Quote(target.Path(name)), anyway)
