@@ -50,6 +50,31 @@ var (
 	}
 )
 
+var userExists = decision{
+	"0.12.0 replaced the password of an existing user, and said that it had created the user.",
+	"`user add` refuses an existing user",
+}
+
+var lockInput = decision{
+	"0.12.0 ran the command of a v3 lock with empty input.",
+	"`v3 lock` passes standard input",
+}
+
+var lockInOtherAPI = decision{
+	"With ETCDCTL_API=3, 0.12.0 took such a lock in v2, beside an exclusive holder in v3.",
+	"`lock --limit` is refused",
+}
+
+var rangeInV3 = decision{
+	"As etcdctl, 0.12.0 read a range as one v2 key.",
+	"`get KEY END` and `watch KEY -- COMMAND` use v3",
+}
+
+var staleSnapshot = decision{
+	"0.12.0 saved the old data of a cut-off member, and exited with 0.",
+	"`snapshot save` needs `--stale`",
+}
+
 // differences is the whole list. A row that no longer applies fails the test of its file.
 var differences = []difference{
 	{"b35bae42", "keyed.txt", 10, ` GET /v2/auth/enable: 200 {"enabled":true}`, usersInForce},
@@ -100,6 +125,24 @@ var differences = []difference{
 	{"321c98b8", "testdata/script/undowhole.txtar", 25, "no match", valuesHidden},
 	{"321c98b8", "testdata/unfinished.txtar", 27, "no match", valuesHidden},
 	{"321c98b8", "testdata/v3trees/load.txtar", 65, "no match", valuesHidden},
+
+	{"321c98b8", "testdata/users.txtar", 4, "unexpected command failure", userExists},
+	{"321c98b8", "testdata/users.txtar", 5, "no match for", userExists},
+	{"321c98b8", "testdata/users.txtar", 6, "no match for", userExists},
+	{"321c98b8", "testdata/users.txtar", 7, "no match for", userExists},
+	{"321c98b8", "testdata/users.txtar", 51, "unexpected command failure", userExists},
+	{"321c98b8", "testdata/users.txtar", 52, "unexpected command failure", userExists},
+	{"321c98b8", "testdata/users.txtar", 53, "unexpected command failure", userExists},
+	{"321c98b8", "testdata/users.txtar", 54, "no match for", userExists},
+	{"321c98b8", "testdata/users.txtar", 56, "unexpected command failure", userExists},
+	{"321c98b8", "testdata/v3/lock.txtar", 52, "unexpected match for", lockInput},
+	{"321c98b8", "testdata/v3/dispatch.txtar", 53, "unexpected command failure", lockInOtherAPI},
+	{"321c98b8", "testdata/v3/dispatch.txtar", 54, "no match for", lockInOtherAPI},
+	{"321c98b8", "testdata/v3/playbook.txtar", 10, "exit code 0, want 4", rangeInV3},
+	{"321c98b8", "testdata/v3/playbook.txtar", 11, "no match for", rangeInV3},
+	{"321c98b8", "testdata/script/meant.txtar", 82, "no match for", rangeInV3},
+	{"321c98b8", "testdata/cluster/failure.txtar", 78, "unexpected command failure", staleSnapshot},
+	{"321c98b8", "testdata/cluster/failure.txtar", 80, "no match for", staleSnapshot},
 }
 
 func TestDifferencesAreExplained(t *testing.T) {
