@@ -18,15 +18,6 @@ import (
 
 // addAccount is "user add" with --read or --readwrite.
 func (u userCommands) addAccount(ctx context.Context, arg string, grants *account.Grants) error {
-	name, password, given := strings.Cut(arg, ":")
-	if err := grants.Validate(name); err != nil {
-		return err
-	}
-	for _, pattern := range grants.Patterns() {
-		if canonical := canonicalPattern(pattern); pattern != canonical {
-			return fmt.Errorf("the pattern %q matches no v2 key; write %s, or use 'witanctl v3 user add' for v3 keys", pattern, cli.ShellQuote(canonical))
-		}
-	}
 	c, err := u.Client(ctx)
 	if err != nil {
 		return err
@@ -35,6 +26,15 @@ func (u userCommands) addAccount(ctx context.Context, arg string, grants *accoun
 	d, err := directoryOf(ctx, u.App, c, func() error { _, err := c.User(ctx, "root"); return err })
 	if err != nil {
 		return err
+	}
+	name, password, given := strings.Cut(arg, ":")
+	if err := grants.Validate(name); err != nil {
+		return err
+	}
+	for _, pattern := range grants.Patterns() {
+		if canonical := canonicalPattern(pattern); pattern != canonical {
+			return fmt.Errorf("the pattern %q matches no v2 key; write %s, or use 'witanctl v3 user add' for v3 keys", pattern, cli.ShellQuote(canonical))
+		}
 	}
 	a, target := account.Account{Name: name, Grants: grants, Program: "witanctl"}, accounts{d, c}
 	if !isV2(d) {
