@@ -478,7 +478,7 @@ paths:
           schema: { type: string }
         - name: maxStale
           in: query
-          description: Allow a read from the member's local replica, provided that a quorum confirmed it as current within this time, such as `5m`.
+          description: Allow a read from the member's local replica, provided that a quorum confirmed it as current within this time, such as `5m`. With 0, the read needs a quorum, as it does by default.
           schema: { type: string }
         - name: hidden
           in: query
@@ -579,7 +579,7 @@ paths:
       parameters:
         - name: maxStale
           in: query
-          description: Allow a read from the member's local replica, provided that a quorum confirmed it as current within this time, such as `5m`.
+          description: Allow a read from the member's local replica, provided that a quorum confirmed it as current within this time, such as `5m`. With 0, the read needs a quorum, as it does by default.
           schema: { type: string }
         - name: hidden
           in: query

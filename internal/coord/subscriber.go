@@ -18,7 +18,7 @@ type Position struct {
 	Index uint64 // all messages up to it are done
 	Since uint64 // when the subscription began; older messages cannot be missed
 
-	stored string // the value of the key: the index, or "" for that of its creation
+	stored string // the value of the key: the index, or from earlier releases "" for that of its creation
 }
 
 // Subscriber is a position that is stored under a name.
@@ -50,11 +50,14 @@ func (t Topic) Subscribers(ctx context.Context) iter.Seq2[Subscriber, error] {
 // Create stores a position, unless the name has one, and reports whether it did. Without an
 // index, the subscriber begins with the next message.
 func (s Subscriber) Create(ctx context.Context, index *uint64) (bool, error) {
-	op := Op{Kind: Create, Key: s.Key()}
-	if index != nil {
-		op.Value = strconv.FormatUint(*index, 10)
+	if index == nil { // the key's own index would do, but a copy of the topic would then skip the backlog
+		now, err := s.Topic.Sync(ctx, s.Topic.Dir)
+		if err != nil {
+			return false, err
+		}
+		index = &now
 	}
-	err := s.write(ctx, op)
+	err := s.write(ctx, Op{Kind: Create, Key: s.Key(), Value: strconv.FormatUint(*index, 10)})
 	if s.Topic.cause(err).Reason == Exists {
 		return false, nil
 	}

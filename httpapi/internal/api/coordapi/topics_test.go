@@ -50,6 +50,11 @@ func testSubscribers(u *usesCluster) {
 	u.m0.expect("PUT "+two+"?position=0", 200)
 	ids := u.publish("s", "a b")
 	u.m1.expect("PUT "+one, 200) // which does not move it
+
+	// A copy of the position, which has another index, must mean the same.
+	const position = "/v2/keys/topics/s/_subscribers/one/position"
+	_, stored := apitest.Expect(u.T, u.m1.address, "GET "+position+"?raw=true", "", 200, "")
+	u.m1.expect("PUT "+position+"?value="+stored, 200)
 	for range 2 {
 		u.m1.expectMessages("s/messages?subscriber=one", "a b")
 	}
