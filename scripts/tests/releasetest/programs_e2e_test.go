@@ -53,6 +53,7 @@ func TestE2EReleasedScripts(t *testing.T) {
 	}
 	save(t, filepath.Join(dir, "script_test.go"), before+"testscript.Params{ContinueOnError: true,"+after)
 	allowSlowMachine(t, dir)
+	upgradeTemplate(t, dir)
 
 	unseen := slices.DeleteFunc(slices.Clone(differences), func(d difference) bool {
 		return d.release != r.commit || filepath.Ext(d.file) != ".txtar"
@@ -101,6 +102,23 @@ func allowSlowMachine(t *testing.T, dir string) {
 		t.Fatal("failure.txtar no longer needs this edit; delete allowSlowMachine")
 	}
 	save(t, file, before+"exits 4 witanctl get --stale /missing\n"+after)
+}
+
+// upgradeTemplate takes the changelog's step for a template of 0.12.0's that relies on an empty result outside its
+// prefix and keys. As differences, the script's five waits for that template would each take a minute to fail.
+func upgradeTemplate(t *testing.T, dir string) {
+	t.Helper()
+	file := filepath.Join(dir, "testdata", "v3trees", "services.txtar")
+	script, err := os.ReadFile(file)
+	must(t, err)
+	upgraded := strings.NewReplacer(
+		"--prefix /services --keys both", "--keys /services/both",
+		`{{range service "/both"}}{{.API}} {{.HostPort}} {{.Weight}};{{end}}`, "",
+	).Replace(string(script))
+	if upgraded == string(script) {
+		t.Fatal("services.txtar no longer needs this edit; delete upgradeTemplate")
+	}
+	save(t, file, upgraded)
 }
 
 func TestE2EReleasedExamples(t *testing.T) {

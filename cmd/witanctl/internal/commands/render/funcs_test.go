@@ -101,7 +101,7 @@ func TestFunctionsAreDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, funcs := range []template.FuncMap{generalFuncs(), keyFuncs(nil, true, nil, nil), dnsFuncs(t.Context())} {
+	for _, funcs := range []template.FuncMap{generalFuncs(), resource{}.keyFuncs(nil), dnsFuncs(t.Context())} {
 		for name := range funcs {
 			if !strings.Contains(string(page), "`"+name+"`") && !strings.Contains(string(page), "`"+name+" ") {
 				t.Errorf("docs/templates.md lacks %s", name)

@@ -20,31 +20,36 @@ type keySet struct {
 	pairs []pair // sorted by key
 	lists lists  // whose items are returned in the order of their indexes
 
+	scope     *scope          // may be nil
 	published *publishedFuncs // may be nil
 	lastPools pools
 }
 
-// keyFuncs returns the template functions that read keys. Without orderLists all results are in the order of text.
-func keyFuncs(values map[string]string, orderLists bool, published *publishedFuncs, lastPools pools) template.FuncMap {
-	s := keySet{published: published, lastPools: lastPools}
+// keyFuncs returns the template functions that read keys.
+func (r resource) keyFuncs(values map[string]string) template.FuncMap {
+	s := keySet{scope: r.scope, published: r.published, lastPools: r.lastPools}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		s.pairs = append(s.pairs, pair{key, values[key]})
 	}
-	if orderLists {
-		s.lists = findLists(s.pairs)
+	inherited := s // for the functions that confd has too
+	if r.confd {
+		inherited.scope = nil // confd takes a key that it has not read for missing
+	} else {
+		s.lists = findLists(s.pairs) // confd sorts lists as text
+		inherited.lists = s.lists
 	}
 	return template.FuncMap{
-		"exists":    s.exists,
-		"get":       s.get,
-		"getv":      s.getv,
-		"gets":      s.gets,
-		"getvs":     s.getvs,
-		"getallkvs": func() []pair { return s.lists.sort(slices.Clone(s.pairs)) },
-		"ls":        s.ls,
-		"lsdir":     s.lsdir,
-		"service":   s.service,
-		"services":  s.services,
+		"exists": inherited.exists,
+		"get":    inherited.get,
+		"getv":   inherited.getv,
+		"gets":   inherited.gets,
+		"getvs":  inherited.getvs,
+		"ls":     inherited.ls,
+		"lsdir":  inherited.lsdir,
 
+		"getallkvs":     func() []pair { return s.lists.sort(slices.Clone(s.pairs)) },
+		"service":       s.service,
+		"services":      s.services,
 		"serviceOrLast": s.serviceOrLast,
 		"key":           func(key string) (string, error) { return s.getv(key) },
 		"keyOrDefault":  s.keyOrDefault,
@@ -73,37 +78,44 @@ func (s keySet) find(key string) (int, bool) {
 	return s.search(client.CleanKey(key))
 }
 
-func (s keySet) exists(key string) bool {
-	_, found := s.find(key)
-	return found
+func (s keySet) exists(key string) (bool, error) {
+	if _, found := s.find(key); found {
+		return true, nil
+	}
+	return false, s.scope.checkKey(key)
 }
 
 func (s keySet) get(key string) (pair, error) {
-	i, found := s.find(key)
-	if !found {
-		return pair{}, fmt.Errorf("key %s does not exist, or is outside the template's prefix and keys", key)
+	if i, found := s.find(key); found {
+		return s.pairs[i], nil
 	}
-	return s.pairs[i], nil
+	if err := s.scope.checkKey(key); err != nil {
+		return pair{}, err
+	}
+	return pair{}, fmt.Errorf("key %s does not exist, or is outside the template's prefix and keys", key)
 }
 
 func (s keySet) getv(key string, fallback ...string) (string, error) {
-	p, err := s.get(key)
-	if err != nil && len(fallback) > 0 {
-		return fallback[0], nil
+	if _, found := s.find(key); !found && len(fallback) > 0 {
+		return fallback[0], s.scope.checkKey(key)
 	}
+	p, err := s.get(key)
 	return p.Value, err
 }
 
 // keyOrDefault also replaces an empty value, as consul-template does.
-func (s keySet) keyOrDefault(key, fallback string) string {
-	p, _ := s.get(key) // a missing key has no value
-	return cmp.Or(p.Value, fallback)
+func (s keySet) keyOrDefault(key, fallback string) (string, error) {
+	value, err := s.getv(key, fallback)
+	return cmp.Or(value, fallback), err
 }
 
 func (s keySet) gets(pattern string) ([]pair, error) {
 	pattern = client.CleanKey(pattern)
 	if _, err := path.Match(pattern, ""); err != nil {
 		return nil, fmt.Errorf("%s: %w", pattern, err)
+	}
+	if err := s.scope.checkPattern(pattern); err != nil {
+		return nil, err
 	}
 	literal := pattern[:strings.IndexAny(pattern+"*", `*?[\`)]
 	matches := []pair{}
@@ -126,15 +138,17 @@ func (s keySet) getvs(pattern string) ([]string, error) {
 	return values, err
 }
 
-func (s keySet) ls(dir string) []string {
+func (s keySet) ls(dir string) ([]string, error) {
 	names := s.children(dir, false)
-	if len(names) == 0 && s.exists(dir) {
-		return []string{path.Base(dir)}
+	if _, isKey := s.find(dir); isKey && len(names) == 0 {
+		return []string{path.Base(dir)}, nil
 	}
-	return names
+	return names, s.scope.checkDir(dir)
 }
 
-func (s keySet) lsdir(dir string) []string { return s.children(dir, true) }
+func (s keySet) lsdir(dir string) ([]string, error) {
+	return s.children(dir, true), s.scope.checkDir(dir)
+}
 
 func (s keySet) children(dir string, onlyDirs bool) []string {
 	prefix := strings.TrimSuffix(client.CleanKey(dir), "/") + "/"

@@ -29,6 +29,7 @@ type resource struct {
 
 	confd bool // it is from confd's directory, and gets confd's behavior where that differs
 
+	scope     *scope          // for one rendering; may be nil
 	published *publishedFuncs // for one rendering; may be nil
 	lastPools pools           // shared by all renderings
 }
@@ -45,8 +46,7 @@ func (r resource) parse(ctx context.Context, values map[string]string) (*templat
 	if err != nil {
 		return nil, err
 	}
-	keys := keyFuncs(values, !r.confd, r.published, r.lastPools)
-	t, err := template.New(filepath.Base(r.Src)).Funcs(generalFuncs()).Funcs(dnsFuncs(ctx)).Funcs(keys).Parse(source)
+	t, err := template.New(filepath.Base(r.Src)).Funcs(generalFuncs()).Funcs(dnsFuncs(ctx)).Funcs(r.keyFuncs(values)).Parse(source)
 	if call := pongoCall.FindString(source); call != "" && (err != nil || !strings.Contains(source, "{{")) {
 		return nil, fmt.Errorf("%s: %q is remco's syntax; docs/templates.md says how to convert it", r.Src, call)
 	}

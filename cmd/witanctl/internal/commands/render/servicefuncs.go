@@ -11,11 +11,17 @@ import (
 )
 
 // service returns the instances of a service that have all the tags, in the order of their keys. A
-// name that begins with a slash is the directory itself. Entries that are not understood or have no
+// name that begins with a slash is a directory below the prefix. Entries that are not understood or have no
 // host are left out, so that one of them cannot keep a load balancer's file from being updated.
 func (s keySet) service(name string, tags ...string) (_ []service.Instance, err error) {
 	if !strings.HasPrefix(name, "/") {
+		if err := s.scope.checkServiceName(name); err != nil {
+			return nil, err
+		}
 		name = path.Join(service.Dir, name)
+	}
+	if err := s.scope.checkDir(name); err != nil {
+		return nil, err
 	}
 	dir := strings.TrimSuffix(client.CleanKey(name), "/")
 	var all []service.Instance
@@ -57,7 +63,7 @@ func (s keySet) serviceOrLast(name string, tags ...string) ([]service.Instance, 
 // services returns the sorted names for which service returns an instance. Like a host, such a name has no character
 // that means something in a configuration file.
 func (s keySet) services(tags ...string) ([]string, error) {
-	candidates := s.lsdir(service.Dir)
+	candidates := s.children(service.Dir, true)
 	if s.published != nil {
 		listed, err := s.published.names()
 		if err != nil {

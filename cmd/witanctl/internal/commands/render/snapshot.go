@@ -138,7 +138,7 @@ func (src *source) relative(key string) string {
 // nameOf returns a key as templates see it: with one slash before each part, as in confd. Unlike there,
 // ".." stays, so that who may write below one directory cannot set a value in another.
 func nameOf(key string) string {
-	return "/" + strings.Join(strings.FieldsFunc(key, func(r rune) bool { return r == '/' }), "/")
+	return "/" + strings.Join(segments(key), "/")
 }
 
 // missing describes a snapshot that has found none of its roots.

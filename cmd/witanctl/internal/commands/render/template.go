@@ -256,6 +256,7 @@ func (t *templateRun) renderOnce(ctx context.Context, space kvclient.Client, res
 }
 
 func (t *templateRun) update(ctx context.Context, r resource, s *snapshot) error {
+	r.scope = s.scope()
 	r.published = &publishedFuncs{
 		instances: func(dir string, own []service.Instance) ([]service.Instance, error) {
 			return s.published(ctx, dir, own)
