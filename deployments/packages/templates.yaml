@@ -2,7 +2,7 @@
 #
 #   witanctl template --config /etc/witan/templates.yaml --dry-run
 #   systemctl enable --now witan-template
-#   systemctl restart witan-template         (after a change)
+#   systemctl reload witan-template          (after a change)
 #
 # Remove the first character of the lines that you need. See /usr/share/doc/witan/templates.md.
 

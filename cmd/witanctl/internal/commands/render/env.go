@@ -249,7 +249,7 @@ func (e *envRun) warnOfCache(old error) {
 
 // follow sends the variables whenever they differ from the last ones.
 func (e *envRun) follow(ctx context.Context, last variables, changes chan<- variables) {
-	f := follower{
+	f := follower[*snapshot]{
 		read: e.read,
 		use: func(ctx context.Context, s *snapshot) error {
 			vars, err := newVariables(e.naming, s.values)

@@ -1,6 +1,7 @@
 package render
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -16,10 +17,15 @@ const (
 	retryInterval = 5 * time.Second
 )
 
+// watchable is one or several snapshots.
+type watchable interface {
+	awaitChange(ctx context.Context, limit time.Duration) error
+}
+
 // follower repeats the loop of the package comment.
-type follower struct {
-	read     func(context.Context) (*snapshot, error)
-	use      func(context.Context, *snapshot) error
+type follower[S watchable] struct {
+	read     func(context.Context) (S, error)
+	use      func(context.Context, S) error
 	warn     func(error)
 	delay    time.Duration // between a change and the read
 	interval time.Duration // use a new snapshot at least this often; 0 for never
@@ -28,7 +34,7 @@ type follower struct {
 }
 
 // run retries every failure, and returns when ctx ends.
-func (f *follower) run(ctx context.Context) {
+func (f *follower[S]) run(ctx context.Context) {
 	var pace pacer.Pacer
 	for ctx.Err() == nil {
 		if err := f.round(ctx); err != nil {
@@ -42,20 +48,20 @@ func (f *follower) run(ctx context.Context) {
 	}
 }
 
-func (f *follower) round(ctx context.Context) error {
+func (f *follower[S]) round(ctx context.Context) error {
 	s, err := f.read(ctx)
 	if err != nil {
 		return err
 	}
 	if err := f.use(ctx, s); err != nil {
 		f.report(ctx, err)
-		return s.awaitChange(ctx, retryInterval)
+		return s.awaitChange(ctx, min(retryInterval, cmp.Or(f.interval, retryInterval)))
 	}
 	f.reported = ""
 	return s.awaitChange(ctx, f.interval)
 }
 
-func (f *follower) report(ctx context.Context, err error) {
+func (f *follower[S]) report(ctx context.Context, err error) {
 	if ctx.Err() == nil && err.Error() != f.reported {
 		f.reported = err.Error()
 		f.warn(err)

@@ -29,7 +29,7 @@ func TestFollowerPausesOnlyInAnOutage(t *testing.T) {
 				defer cancel()
 				var pauses []time.Duration
 				last := time.Now()
-				f := follower{interval: time.Minute, warn: func(error) {}, use: func(context.Context, *snapshot) error { return nil }}
+				f := follower[*snapshot]{interval: time.Minute, warn: func(error) {}, use: func(context.Context, *snapshot) error { return nil }}
 				f.read = func(context.Context) (*snapshot, error) {
 					pauses = append(pauses, time.Since(last))
 					last = time.Now()

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"sync"
 	"syscall"
 	"time"
 
@@ -16,30 +15,19 @@ import (
 	"github.com/witan-kv/witan/internal/util/durable"
 )
 
-// installer puts rendered files in place.
+// installer puts the rendered files of one destination in place.
 type installer struct {
 	app     *cli.App
 	timeout time.Duration // of a check, a reload, or a write to a stream
 
-	mu    sync.Mutex // one at a time: several files may belong to one service
-	files map[string]*installed
-}
-
-// installed is what this run knows about a destination.
-type installed struct {
-	content     []byte // the last that was written to a stream, or nil
+	streamed    []byte // the last content that was written to a stream, or nil
 	needsReload bool
-	warned      bool // of an owner that cannot be set
+	marker      string // the reloadMarker, if it exists
+	warned      bool   // of an owner that cannot be set
 }
 
-// install checks, replaces and reloads the file if it differs, and reports whether it did anything.
+// install checks and replaces the file if it differs, and reports whether it did. It leaves the reload to the caller.
 func (in *installer) install(ctx context.Context, r resource, content []byte) (changed bool, _ error) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	if in.files[r.Dest] == nil {
-		in.files[r.Dest] = &installed{}
-	}
-	state := in.files[r.Dest]
 	d, err := findDestination(r.Dest)
 	if err != nil {
 		return false, err
@@ -51,17 +39,21 @@ func (in *installer) install(ctx context.Context, r resource, content []byte) (c
 	if changed, err = write(ctx, r, d, content); err != nil {
 		return false, err
 	}
-	marked := !d.stream && fileExists(reloadMarker(d.path))
-	if state.needsReload = r.Reload != "" && (state.needsReload || changed || marked); !state.needsReload {
-		return changed, nil
+	in.marker = ""
+	if !d.stream && fileExists(reloadMarker(d.path)) {
+		in.marker = reloadMarker(d.path)
 	}
-	if err := in.run(ctx, r.Reload, d.path); err != nil {
-		return changed, fmt.Errorf("written, but the reload failed: %w", err)
+	in.needsReload = r.Reload != "" && (in.needsReload || changed || in.marker != "")
+	return changed, nil
+}
+
+// reloaded records that the reload has succeeded.
+func (in *installer) reloaded() error {
+	in.needsReload = false
+	if in.marker == "" {
+		return nil
 	}
-	if state.needsReload = false; marked {
-		return true, os.Remove(reloadMarker(d.path))
-	}
-	return true, nil
+	return os.Remove(in.marker)
 }
 
 // reloadMarker names a file that exists from before dest is replaced until the
@@ -160,8 +152,8 @@ func (u update) overwrite() (changed bool, _ error) {
 }
 
 func (in *installer) warnOfOwner(r resource) {
-	if state := in.files[r.Dest]; !state.warned {
-		state.warned = true
+	if !in.warned {
+		in.warned = true
 		in.app.Warnf("%s: it now belongs to this user, who may not give it another owner or group", r.Dest)
 	}
 }
@@ -201,8 +193,7 @@ func (in *installer) checkElsewhere(ctx context.Context, r resource, content []b
 
 // writeToStream writes content unless it is what this run has written there last.
 func (in *installer) writeToStream(ctx context.Context, r resource, d destination, content []byte) (changed bool, _ error) {
-	state := in.files[r.Dest]
-	if state.content != nil && bytes.Equal(state.content, content) {
+	if in.streamed != nil && bytes.Equal(in.streamed, content) {
 		return false, nil
 	}
 	if err := in.checkElsewhere(ctx, r, content); err != nil {
@@ -210,11 +201,9 @@ func (in *installer) writeToStream(ctx context.Context, r resource, d destinatio
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, in.timeout, fmt.Errorf("nobody has read it within %s", in.timeout))
 	defer cancel()
-	in.mu.Unlock() // the other templates do not wait for the reader
-	defer in.mu.Lock()
 	if err := writeStream(ctx, in.app, d.path, content); err != nil {
 		return false, err
 	}
-	state.content = append([]byte{}, content...)
+	in.streamed = append([]byte{}, content...)
 	return true, nil
 }

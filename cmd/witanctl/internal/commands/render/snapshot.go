@@ -59,6 +59,8 @@ type snapshot struct {
 	found   bool              // at least one root exists; "/" does if it has a child
 	clash   string            // a warning about two keys with one name
 
+	lastWrite uint64 // the highest index of a key
+
 	lists map[string]servicelist.List // those that the template has used, by service; "" is all
 }
 
@@ -68,18 +70,25 @@ func (src *source) read(ctx context.Context) (*snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	if indexes := slices.Collect(maps.Values(s.indexes)); slices.Min(indexes) < slices.Max(indexes) {
-		switch aligned, err := src.readAt(ctx, slices.Max(indexes)); {
+	return s.alignedTo(ctx, s.newestIndex())
+}
+
+func (s *snapshot) newestIndex() uint64 { return slices.Max(slices.Collect(maps.Values(s.indexes))) }
+
+// alignedTo completes a read: it returns the source's keys at an index that is not before any of the snapshot's.
+func (s *snapshot) alignedTo(ctx context.Context, index uint64) (*snapshot, error) {
+	if slices.Min(slices.Collect(maps.Values(s.indexes))) < index {
+		switch aligned, err := s.readAt(ctx, index); {
 		case err == nil:
 			s = aligned
 		case !errors.Is(err, client.ErrNeedsWitan):
 			return nil, err
 		}
 	}
-	if s.clash != "" && s.clash != src.warned {
-		src.warnf("%s", s.clash)
+	if s.clash != "" && s.clash != s.warned {
+		s.warnf("%s", s.clash)
 	}
-	src.warned = s.clash
+	s.warned = s.clash
 	return s, nil
 }
 
@@ -116,6 +125,7 @@ func (s *snapshot) add(n treefile.Node) error {
 	if s.found = true; n.Dir || n.Value == "" && strings.HasSuffix(n.Key, "/") {
 		return nil
 	}
+	s.lastWrite = max(s.lastWrite, n.Index)
 	name := nameOf(s.relative(n.Key))
 	if other, taken := s.keys[name]; taken && other != n.Key {
 		kept, dropped := other, n.Key
@@ -155,19 +165,37 @@ func (s *snapshot) missing() error {
 
 // awaitChange returns nil when the snapshot may be out of date, or after limit unless that is 0.
 func (s *snapshot) awaitChange(ctx context.Context, limit time.Duration) error {
+	return awaitAnyChange(ctx, limit, s)
+}
+
+// awaitAnyChange is awaitChange for several snapshots.
+func awaitAnyChange(ctx context.Context, limit time.Duration, snapshots ...*snapshot) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	first := make(chan error, len(s.indexes)+len(s.lists)+1)
-	for root, index := range s.indexes {
-		go func() { first <- s.space.AwaitChange(ctx, root, index) }()
+	first := make(chan error, 1)
+	finish := func(err error) {
+		select {
+		case first <- err:
+		default:
+		}
 	}
-	for _, l := range s.lists {
-		if l.Served() {
-			go func() { first <- s.awaitList(ctx, l) }()
+	for _, s := range snapshots {
+		for root, index := range s.indexes {
+			go func() { finish(s.space.AwaitChange(ctx, root, index)) }()
+		}
+		for _, l := range s.lists {
+			if l.Served() {
+				go func() { finish(s.awaitList(ctx, l)) }()
+			}
 		}
 	}
 	if limit > 0 {
-		defer time.AfterFunc(limit, func() { first <- nil }).Stop()
+		defer time.AfterFunc(limit, func() { finish(nil) }).Stop()
 	}
-	return <-first
+	select {
+	case err := <-first:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }

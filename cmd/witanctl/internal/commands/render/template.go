@@ -4,13 +4,11 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"os"
-	"path/filepath"
-	"strings"
-	"sync"
+	"os/signal"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -32,19 +30,21 @@ func Commands(app *cli.App) []*cobra.Command {
 
 // templateRun is one run of the command template.
 type templateRun struct {
-	app       *cli.App
-	installer installer
-	client    func() (*client.Client, error) // for /v2/services
+	app      *cli.App
+	memories map[string]*memory             // by destination
+	client   func() (*client.Client, error) // for /v2/services
 
 	given           resource // on the command line
 	config, confdir string
 	once, dryRun    bool
+	validate        bool
 	allowMissing    bool
 	delay, interval time.Duration
+	commandTimeout  time.Duration
 }
 
 func templateCommand(app *cli.App) *cobra.Command {
-	t := &templateRun{app: app, installer: installer{app: app, files: map[string]*installed{}}}
+	t := &templateRun{app: app, memories: map[string]*memory{}}
 	cmd := &cobra.Command{
 		Use:   "template {SOURCE [DEST] | --config FILE | --confdir DIR}",
 		Short: "Render files from templates, and update them when keys change",
@@ -54,7 +54,11 @@ Templates can use confd's functions, such as getv, getvs, gets, ls and json.
 If the result differs from DEST, witanctl runs --check, replaces DEST atomically,
 and runs --reload. Otherwise, it does nothing. Without DEST, it prints the result
 once. See docs/templates.md for all functions and the format of the configuration
-files.`,
+files.
+
+Templates with the same reload command are written together, and reloaded once.
+On SIGHUP, witanctl applies the changes in the file of --config. An invalid file
+changes nothing. Use --validate to test the file first.`,
 		Example: `  witanctl template app.conf.tmpl --prefix /app
   witanctl template nginx.tmpl /etc/nginx/nginx.conf --keys /services/web \
     --check 'nginx -t -c {{.src}}' --reload 'nginx -s reload'
@@ -65,6 +69,7 @@ files.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&t.config, "config", "", "TOML, YAML or JSON file with a list of templates")
+	f.BoolVar(&t.validate, "validate", false, "only check the file of --config and the syntax of its templates, without connecting")
 	f.StringVar(&t.confdir, "confdir", "", "confd's directory, with confd.toml, conf.d and templates in it")
 	f.StringVar(&t.given.Prefix, "prefix", "", "directory that all keys are relative to")
 	f.StringSliceVar(&t.given.Keys, "keys", nil, "keys and directories to read and watch (default: all below the prefix)")
@@ -78,7 +83,7 @@ files.`,
 	f.BoolVar(&t.dryRun, "dry-run", false, "print the results once, without writing files or running commands")
 	f.DurationVar(&t.delay, "delay", defaultDelay, "time to collect further changes before rendering")
 	f.DurationVar(&t.interval, "interval", 0, "also render at this interval when no key changes, for example to refresh DNS lookups")
-	f.DurationVar(&t.installer.timeout, "command-timeout", time.Minute, "timeout for the --check and --reload commands")
+	f.DurationVar(&t.commandTimeout, "command-timeout", time.Minute, "timeout for the --check and --reload commands")
 	for _, name := range []string{"keys", "mode", "owner", "group", "check", "reload"} {
 		cmd.MarkFlagsMutuallyExclusive("config", "confdir", name)
 	}
@@ -86,12 +91,20 @@ files.`,
 }
 
 func (t *templateRun) run(ctx context.Context, flags *pflag.FlagSet, args []string) error {
+	hangups := make(chan os.Signal, 1)
+	if t.config != "" && !t.once && !t.dryRun {
+		signal.Notify(hangups, syscall.SIGHUP) // also while it waits for the members
+		defer signal.Stop(hangups)
+	}
 	resources, err := t.load(ctx, flags, args)
 	if err == nil {
 		err = t.prepare(ctx, resources)
 	}
 	if err != nil {
 		return err
+	}
+	if t.validate {
+		return t.app.Result(map[string]int{"templates": len(resources)}, "%s is valid: %s", t.config, cli.Count(len(resources), "template"))
 	}
 	if err := t.app.RememberPassword(ctx); err != nil { // the services may need a second connection
 		return err
@@ -105,32 +118,14 @@ func (t *templateRun) run(ctx context.Context, flags *pflag.FlagSet, args []stri
 		return err
 	}
 	defer space.Close()
-	var roots []otherapi.Subject
-	for _, r := range resources {
-		for _, root := range newSource(space, t.app.Warnf, r.Prefix, r.Keys...).roots {
-			if !strings.HasPrefix(root+"/", service.Dir+"/") { // services come from both APIs
-				roots = append(roots, otherapi.Rendered(root))
-			}
-		}
+	if !t.once && !t.dryRun {
+		t.keepUpdated(ctx, space, resources, hangups)
+		return nil
 	}
-	if t.once || t.dryRun {
-		err := t.renderOnce(ctx, space, resources)
-		otherapi.AfterRead(ctx, t.app, err == nil, roots...)
-		return err
-	}
-	defer otherapi.Meanwhile(ctx, t.app, roots...)()
-	var running sync.WaitGroup
-	for _, r := range resources {
-		f := follower{
-			read:  t.sourceOf(space, r).read,
-			use:   func(ctx context.Context, s *snapshot) error { return t.update(ctx, r, s) },
-			warn:  func(err error) { t.app.WarnOfFailure("%s: %s; trying again", r.Dest, cli.Message(err)) },
-			delay: t.delay, interval: t.interval,
-		}
-		running.Go(func() { f.run(ctx) })
-	}
-	running.Wait()
-	return nil
+	jobs := t.newJobs(space, resources)
+	err = t.renderOnce(ctx, jobs)
+	otherapi.AfterRead(ctx, t.app, err == nil, subjects(jobs)...)
+	return err
 }
 
 // connect waits for the members, unless it renders only once. It then reads the keys of a template, because
@@ -153,16 +148,12 @@ func (t *templateRun) connect(ctx context.Context, r resource) (kvclient.Client,
 	return space, nil
 }
 
-func (t *templateRun) sourceOf(space kvclient.Client, r resource) *source {
-	src := newSource(space, t.app.Warnf, r.Prefix, r.Keys...)
-	src.registry = &registry{app: t.app, client: t.client, denied: t.app.V3() && t.app.Connection.Token != ""} // the client of v2 takes no token
-	return src
-}
-
 func (t *templateRun) load(ctx context.Context, flags *pflag.FlagSet, args []string) ([]resource, error) {
 	switch fromFiles := t.config != "" || t.confdir != ""; {
 	case fromFiles == (len(args) > 0):
 		return nil, cli.Usagef("give one of a template file, --config and --confdir")
+	case t.validate && t.config == "":
+		return nil, cli.Usagef("--validate needs --config")
 	case t.config != "":
 		return loadConfig(t.config)
 	case t.confdir != "":
@@ -210,7 +201,6 @@ func (t *templateRun) prepare(ctx context.Context, resources []resource) error {
 	for i := range resources {
 		r := &resources[i]
 		r.Prefix = cmp.Or(t.given.Prefix, r.Prefix)
-		r.lastPools = pools{}
 		if len(r.Keys) == 0 {
 			r.Keys = []string{""}
 		}
@@ -218,7 +208,7 @@ func (t *templateRun) prepare(ctx context.Context, resources []resource) error {
 			r.Prefix = treefile.Clean(r.Prefix)
 		}
 		if d, err := findDestination(r.Dest); err != nil || !d.stream {
-			dest, _ := filepath.Abs(cmp.Or(d.path, r.Dest))
+			dest := r.realDest()
 			if taken[dest] {
 				return cli.Usagef("%s is the dest of two templates", r.Dest)
 			}
@@ -237,25 +227,46 @@ func (t *templateRun) prepare(ctx context.Context, resources []resource) error {
 	return nil
 }
 
-// renderOnce tries every resource, also after one has failed.
-func (t *templateRun) renderOnce(ctx context.Context, space kvclient.Client, resources []resource) error {
-	var failures []error
-	for _, r := range resources {
-		if t.dryRun && len(resources) > 1 && !t.app.JSON() {
-			fmt.Fprintf(t.app.Stdout, "==> %s <==\n", t.app.Name(r.Dest))
-		}
-		s, err := t.sourceOf(space, r).read(ctx)
-		if err == nil {
-			err = t.update(ctx, r, s)
-		}
-		if err != nil {
-			failures = append(failures, fmt.Errorf("%s: %w", cmp.Or(r.Dest, r.Src), err))
-		}
+// renderOnce tries every template, also after one has failed. It keeps their order, on which a script may rely.
+func (t *templateRun) renderOnce(ctx context.Context, jobs []*job) error {
+	for _, j := range jobs {
+		t.recall(j)
 	}
-	return errors.Join(failures...)
+	var failures failuresError
+	all, err := readAll(ctx, jobs)
+	if err != nil {
+		failures.add(err, jobs...)
+		return failures
+	}
+	if !t.dryRun {
+		return t.apply(ctx, all)
+	}
+	for _, r := range all {
+		if len(all) > 1 && !t.app.JSON() {
+			fmt.Fprintf(t.app.Stdout, "==> %s <==\n", t.app.Name(r.job.Dest))
+		}
+		failures.add(t.print(ctx, r), r.job)
+	}
+	return failures.orNil()
 }
 
-func (t *templateRun) update(ctx context.Context, r resource, s *snapshot) error {
+func (t *templateRun) print(ctx context.Context, r reading) error {
+	switch content, err := t.render(ctx, r); {
+	case err != nil:
+		return err
+	case t.app.JSON():
+		return t.app.PrintJSON(map[string]string{"dest": r.job.Dest, "content": string(content)})
+	default:
+		return t.app.Printf("%s", content)
+	}
+}
+
+// render returns the content of a template's file.
+func (t *templateRun) render(ctx context.Context, from reading) ([]byte, error) {
+	if from.err != nil {
+		return nil, from.err
+	}
+	r, s := from.job.resource, from.snapshot
 	r.scope = s.scope()
 	r.published = &publishedFuncs{
 		instances: func(dir string, own []service.Instance) ([]service.Instance, error) {
@@ -267,18 +278,7 @@ func (t *templateRun) update(ctx context.Context, r resource, s *snapshot) error
 	if !s.found && !t.allowMissing && r.readsKeys(ctx) {
 		err = t.checkMissing(r, s.missing(), content, err)
 	}
-	switch {
-	case err != nil:
-		return err
-	case t.dryRun && t.app.JSON():
-		return t.app.PrintJSON(map[string]string{"dest": r.Dest, "content": string(content)})
-	case t.dryRun:
-		return t.app.Printf("%s", content)
-	}
-	if changed, err := t.installer.install(ctx, r, content); err != nil || !changed {
-		return err
-	}
-	return t.app.Result(map[string]string{"updated": r.Dest}, "updated %s", r.Dest)
+	return content, err
 }
 
 // checkMissing decides about a rendering without any of its keys. That is more often a
