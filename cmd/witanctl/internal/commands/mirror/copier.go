@@ -86,8 +86,8 @@ type ends interface {
 
 	// The remaining methods are for switched.go.
 
-	// markExpiries decides which removals are left to the destination, and sets their field expired.
-	markExpiries(ctx context.Context, events []event) error
+	// prepareGuarded decides which removals are left to the destination, and sets their field expired.
+	prepareGuarded(ctx context.Context, events []event) error
 	// lookUpDestination returns nil for a missing key.
 	lookUpDestination(ctx context.Context, key string) (*node, error)
 	// listDestination returns a directory and all below it.

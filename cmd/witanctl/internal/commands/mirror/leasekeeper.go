@@ -117,12 +117,17 @@ func (l *leases) renewOrPostpone(ctx context.Context, ids []int64, mayPostpone b
 			l.forget(id) // the next listing tries again
 			return nil
 		}
+		asked := time.Now()
 		source, err := l.from.timeToLive(ctx, id, false)
+		if source.GetGrantedTTL() > 0 {
+			entry.livesUntil = asked.Add(time.Duration(source.TTL) * time.Second)
+			l.set(id, entry)
+		}
 		switch {
 		case err != nil:
 			return err
 		case source.GrantedTTL == 0 && l.copier.guarded.Load():
-			return l.leave(ctx, id)
+			return l.endGuarded(ctx, id)
 		case source.GrantedTTL == 0:
 			return l.end(ctx, id)
 		case source.GrantedTTL != entry.ttl:

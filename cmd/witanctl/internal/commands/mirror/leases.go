@@ -58,8 +58,9 @@ type lease struct {
 	taken bool      // the destination's lease with this id is not a copy
 
 	// These outlast set.
-	renewedAt time.Time // when this run last gave the copy its full TTL
-	granted   bool      // this run has granted the copy
+	renewedAt  time.Time // when this run last gave the copy its full TTL
+	livesUntil time.Time // the source's lease cannot expire before then
+	granted    bool      // this run has granted the copy
 }
 
 func (l *leases) get(id int64) (lease, bool) {
@@ -74,6 +75,7 @@ func (l *leases) set(id int64, entry lease) {
 	defer l.mu.Unlock()
 	before := l.known[id]
 	entry.renewedAt = cmp.Or(entry.renewedAt, before.renewedAt)
+	entry.livesUntil = cmp.Or(entry.livesUntil, before.livesUntil)
 	entry.granted = entry.granted || before.granted
 	l.known[id] = entry
 }
@@ -134,6 +136,7 @@ func (l *leases) ensure(ctx context.Context, ids []int64, standIns bool) error {
 
 // copy gives the destination one lease of the source.
 func (l *leases) copy(ctx context.Context, id int64, standIn bool) error {
+	asked := time.Now()
 	source, err := l.from.timeToLive(ctx, id, false)
 	if err != nil {
 		return err
@@ -149,6 +152,10 @@ func (l *leases) copy(ctx context.Context, id int64, standIn bool) error {
 		if err == nil {
 			entry := renewed(ttl, start)
 			entry.renewedAt, entry.granted = start, true
+			entry.livesUntil = asked.Add(time.Duration(source.TTL) * time.Second)
+			if ttl == 0 { // no client can be renewing a stand-in
+				entry.livesUntil = start.Add(standInTTL * time.Second)
+			}
 			l.set(id, entry)
 		}
 		if !errors.Is(err, rpctypes.ErrLeaseExist) {

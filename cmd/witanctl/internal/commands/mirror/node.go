@@ -38,6 +38,8 @@ type change struct {
 	node  *node // nil removes the key, and in a tree all below it
 	extra bool  // it removes what a comparison has found
 	file  bool  // the event is known to be about a file
+	// replacesFile marks a directory that takes the place of a file.
+	replacesFile bool
 	// implied marks a directory that later changes create on their way. It may be denied: a role
 	// such as /app/* does not allow writing /app.
 	implied bool
@@ -45,12 +47,15 @@ type change struct {
 	// These are only for migrate; see switched.go.
 	prev        *node         // what the source had before; nil if nothing
 	prevUnknown bool          // the source has compacted it
-	tree        bool          // it removes a directory
+	tree        bool          // it is about a directory
 	expired     bool          // it is an expiry, which is not copied
 	lingers     time.Duration // for how long its copy may stay, apart from a moment
 }
 
-func (c *change) removesTree() bool { return c.node == nil && c.tree }
+func (c *change) removesTree() bool { return c.tree && c.node == nil }
+
+// endsTree reports whether all below a directory is removed, now or when its TTL is over.
+func (c *change) endsTree() bool { return c.removesTree() || (c.tree && c.node.expires()) }
 
 func (c *change) size() int {
 	if c.node == nil {

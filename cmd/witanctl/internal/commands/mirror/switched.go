@@ -105,7 +105,7 @@ func (c *copier) isLeftToExpire(p pair) bool {
 
 // applyGuarded is ends.apply under the two rules.
 func (c *copier) applyGuarded(ctx context.Context, events []event) error {
-	if err := c.ends.markExpiries(ctx, events); err != nil {
+	if err := c.ends.prepareGuarded(ctx, events); err != nil {
 		return err
 	}
 	b := newGuardedBatch(events)
@@ -130,6 +130,7 @@ type guardedBatch struct {
 	firsts  []*change          // the changes that meet a key as the destination has it now
 	results map[string][]*node // the states through which each key passes; nil for a removal
 	removed []string           // the directories that are removed with all below them
+	timed   []string           // the directories that have a TTL before or after their change
 }
 
 func newGuardedBatch(events []event) *guardedBatch {
@@ -137,12 +138,15 @@ func newGuardedBatch(events []event) *guardedBatch {
 	for _, e := range events {
 		for i := range e.changes {
 			change := &e.changes[i]
+			if change.tree && (change.prev.expires() || change.node.expires()) {
+				b.timed = append(b.timed, change.key)
+			}
 			_, repeated := b.results[change.key]
 			change.expired = change.expired && !repeated // nobody can have renewed a copy that is only being written
 			if change.expired {
 				continue
 			}
-			if (!repeated || change.removesTree()) && !b.removes(change.key) {
+			if (!repeated || change.endsTree()) && !b.removes(change.key) {
 				b.firsts = append(b.firsts, change)
 			}
 			b.results[change.key] = append(b.results[change.key], change.node)
@@ -156,6 +160,10 @@ func newGuardedBatch(events []event) *guardedBatch {
 
 func (b *guardedBatch) removes(key string) bool {
 	return slices.ContainsFunc(b.removed, func(dir string) bool { return treefile.Within(key, dir) })
+}
+
+func (b *guardedBatch) hasTTLAbove(key string) bool {
+	return slices.ContainsFunc(b.timed, func(dir string) bool { return treefile.Within(key, dir) })
 }
 
 // passesThrough reports whether the batch gives a key the state got, which is nil for a missing key. The destination
@@ -174,14 +182,14 @@ func hasSameContent(a, b *node) bool {
 
 // checkChange fails if a change would undo another client's write.
 func (c *copier) checkChange(ctx context.Context, b *guardedBatch, change *change) error {
-	if change.removesTree() {
-		return c.checkTreeRemoval(ctx, b, change)
+	if change.endsTree() {
+		return c.checkTree(ctx, b, change)
 	}
 	got, err := c.ends.lookUpDestination(ctx, change.key)
 	if err != nil || b.passesThrough(change.key, got) {
 		return err
 	}
-	isCopy, err := c.isCopyBefore(ctx, change, got)
+	isCopy, err := c.isCopyBefore(ctx, b, change, got)
 	if err == nil && !isCopy {
 		return c.conflict(change.key)
 	}
@@ -189,11 +197,11 @@ func (c *copier) checkChange(ctx context.Context, b *guardedBatch, change *chang
 }
 
 // isCopyBefore reports whether got is what the copy has made of the key before a change.
-func (c *copier) isCopyBefore(ctx context.Context, change *change, got *node) (bool, error) {
+func (c *copier) isCopyBefore(ctx context.Context, b *guardedBatch, change *change, got *node) (bool, error) {
 	_, claimed := c.own.claims[change.key]
 	switch prev := change.prev; {
 	case got == nil: // a client has deleted it, unless it can have expired, or is a directory that v3 lacks
-		return prev == nil || prev.isTemporary() || prev.dir, nil
+		return prev == nil || prev.isTemporary() || prev.dir || b.hasTTLAbove(change.key), nil
 	case !c.isUntouched(got):
 		return false, nil
 	case change.prevUnknown, got.dir:
@@ -206,8 +214,8 @@ func (c *copier) isCopyBefore(ctx context.Context, change *change, got *node) (b
 	}
 }
 
-// checkTreeRemoval fails if another client has written below a directory that a change removes.
-func (c *copier) checkTreeRemoval(ctx context.Context, b *guardedBatch, change *change) error {
+// checkTree fails if another client has written below a directory that a change removes, or gives a TTL.
+func (c *copier) checkTree(ctx context.Context, b *guardedBatch, change *change) error {
 	nodes, err := c.ends.listDestination(ctx, change.key)
 	if err != nil {
 		return err

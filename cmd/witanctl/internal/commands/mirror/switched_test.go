@@ -99,6 +99,7 @@ func TestAfterTheSwitch(t *testing.T) {
 			t.Run(mode+" leases", func(t *testing.T) { testRenewedLease(begin(t, mode)) })
 		} else {
 			t.Run(mode+" TTLs", func(t *testing.T) { testRenewedTTL(begin(t, mode), mode == "--to-api 3") })
+			t.Run(mode+" directories", func(t *testing.T) { testDirectoryTTLs(begin(t, mode)) })
 		}
 	}
 }
@@ -207,12 +208,59 @@ func testRenewedTTL(s *switched, toV3 bool) {
 	s.expectConflict("/leader", "pg1")
 }
 
+// testDirectoryTTLs has only the source written, until its last step.
+func testDirectoryTTLs(s *switched) {
+	dir := func(key string, ttl time.Duration) {
+		s.from.set(s.dir+key, "", &client.SetOptions{Dir: true, TTL: ttl})
+	}
+	retime := func(key string, ttl time.Duration, isDir, refresh bool) {
+		s.from.set(s.dir+key, "", &client.SetOptions{Dir: isDir, TTL: ttl, Refresh: refresh, PrevExist: new(true)})
+	}
+	dir("/empty", time.Hour)
+	for _, name := range []string{"/renewed", "/persists"} {
+		dir(name, time.Hour)
+		s.old.put(s.dir+name+"/k", "1")
+	}
+	s.old.put(s.dir+"/file", "1")
+	s.old.put(s.dir+"/permanent", "1")
+	s.from.set(s.dir+"/long", "1", &client.SetOptions{TTL: time.Hour})
+	s.follow("Safe to switch")
+
+	retime("/permanent", time.Second, false, true)
+	retime("/long", time.Second, false, true)
+	binaries.Eventually(s.t, "keys whose TTLs were shortened go", func() bool { return s.new.get(s.dir+"/permanent")+s.new.get(s.dir+"/long") == "" })
+	s.sync()
+	s.stop()
+
+	s.new.remove(s.dir + "/renewed") // as if they had expired meanwhile
+	s.new.remove(s.dir + "/persists")
+	retime("/persists", 0, true, false)
+	dir("/new", time.Hour)
+	dir("/file", time.Second)
+	binaries.Eventually(s.t, "the directory expires", func() bool {
+		_, err := s.from.Get(s.t.Context(), s.dir+"/file", nil)
+		return client.IsMissing(err)
+	})
+	s.old.put(s.dir+"/file/sub/k", "1")
+	s.follow("Resumed")
+	s.sync()
+	got := []string{s.new.get(s.dir + "/renewed/k"), s.new.get(s.dir + "/persists/k"), s.new.get(s.dir + "/file/sub/k"), s.new.get(s.dir + "/file")}
+	if fmt.Sprintf("%q", got) != `["1" "1" "1" ""]` {
+		s.t.Errorf("the destination has %q", got)
+	}
+
+	s.new.put(s.dir+"/d/client", "1")
+	retime("/d", time.Second, true, false)
+	s.expectConflict("/d/client", "1")
+}
+
 func testRenewedLease(s *switched) {
-	held, bare, left := s.source.grant(0, hour), s.source.grant(0, hour), s.source.grant(0, hour)
+	const shortTTL = 6
+	held, revoked := s.source.grant(0, hour), s.source.grant(0, hour)
 	leader, instance, released := s.dir+"/leader", s.dir+"/instance", s.dir+"/released"
-	s.source.put(leader, "pg1", held)
-	s.source.put(instance, "1", left)
 	s.source.put(released, "1", s.source.grant(0, hour))
+	s.source.put(leader, "pg1", held)
+	s.source.put(instance, "1", revoked)
 	s.follow("Safe to switch")
 	s.stop()
 	s.new.remove(released)
@@ -222,21 +270,27 @@ func testRenewedLease(s *switched) {
 		s.t.Error("a key that its holder has deleted is back")
 	}
 	s.old.remove(released)
-	for _, id := range []clientv3.LeaseID{held, bare, left} {
-		s.source.revoke(id) // no event tells that from an expiry
-	}
-	s.out.await(s.t, "The destination still has 2 keys")
-	if s.new.get(leader) != "pg1" || s.destination.granted(bare) != hour {
-		s.t.Error("a key or a lease that a client may be renewing is gone")
-	}
+	s.source.revoke(revoked)
+	binaries.Eventually(s.t, "a revocation is copied", func() bool { return s.new.get(instance) == "" && s.destination.granted(revoked) == 0 })
 
-	s.source.put(instance, "2", s.source.grant(0, hour))
-	s.sync()
-	binaries.Eventually(s.t, "a renewal is clearly later than migrate's", func() bool {
-		r, err := s.destination.TimeToLive(s.t.Context(), held)
-		return err == nil && r.TTL < hour-5
+	// The holders of these leases renew them only at the destination.
+	switching, bare := s.source.grant(0, shortTTL), s.source.grant(0, shortTTL)
+	s.source.put(instance, "2", switching)
+	binaries.Eventually(s.t, "the source's leases expire", func() bool {
+		for _, id := range []clientv3.LeaseID{switching, bare} {
+			_, _ = s.destination.KeepAliveOnce(s.t.Context(), id) // it may not be copied yet
+		}
+		return s.source.granted(switching)+s.source.granted(bare) == 0
 	})
+	s.sync()
+	if s.new.get(instance) != "2" || s.destination.granted(bare) != shortTTL {
+		s.t.Error("a key or a lease that a client renews is gone")
+	}
+	binaries.Eventually(s.t, "the copy expires by itself", func() bool { return s.new.get(instance) == "" })
+
 	s.destination.check(s.destination.KeepAliveOnce(s.t.Context(), held))
+	s.source.revoke(held)
+	s.out.await(s.t, "The destination still has 1 key")
 	s.source.put(leader, "pg2", s.source.grant(0, hour))
 	s.expectConflict("/leader", "pg1")
 }

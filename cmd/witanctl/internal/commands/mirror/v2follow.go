@@ -59,6 +59,7 @@ func (m *v2ends) changeOf(e *client.Event) (c change, wanted bool) {
 		c.node.dir = dir
 	}
 	c.tree = dir
+	c.replacesFile = e.Node.Dir && e.PrevNode != nil && !e.PrevNode.Dir
 	if m.migrate && e.PrevNode != nil {
 		c.prev = m.source.newNode(e.PrevNode)
 	}

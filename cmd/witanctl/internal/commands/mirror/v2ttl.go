@@ -23,7 +23,10 @@ type expiring struct {
 	deadline   time.Time // when the destination's copy expires; zero if unknown
 	expiration time.Time // the source's, as last copied; zero if unknown
 	gone       bool      // the source no longer has it with a TTL; an event says why
-	written    bool      // the last poll has written the copy
+
+	// What refreshGuarded has done and found.
+	written bool
+	lost    bool // the copy has expired
 }
 
 func (e *expiring) copied(n *node) {
@@ -68,17 +71,7 @@ func (m *v2ends) pollTTLs(ctx context.Context, limit int) error {
 	if err := inParallel(due, func(e *expiring) error { return m.pollTTL(ctx, e) }); err != nil {
 		return err
 	}
-	var written []string
-	for _, e := range due {
-		if e.written {
-			written = append(written, e.key)
-		}
-		e.written = false
-	}
-	if len(written) == 0 || !m.guarded.Load() {
-		return nil
-	}
-	return m.claiming(written, func() error { return m.saveState(ctx, m.state.Index) })
+	return m.settleRefreshes(ctx, due)
 }
 
 // pollTTL refreshes the destination's node if that of the source was refreshed.
@@ -92,12 +85,8 @@ func (m *v2ends) pollTTL(ctx context.Context, e *expiring) error {
 		return nil
 	}
 	if m.guarded.Load() {
-		if allowed, err := m.mayRefresh(ctx, e, n); !allowed {
-			e.copied(n)
-			return err
-		}
+		return m.refreshGuarded(ctx, e, n)
 	}
-	e.written = true
 	exists, err := m.destination.refresh(ctx, e.key, n)
 	switch missing := err == nil && !exists; {
 	case n.dir && (missing || time.Now().After(e.deadline)):

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
 // This file has the part of the rules in switched.go that is particular to a source of v3.
@@ -11,9 +13,9 @@ import (
 // renewalSlack is how far the time of a renewal can be off when it is derived from a remaining TTL.
 const renewalSlack = 2 * time.Second
 
-// markExpiries marks the deletes of keys whose leases have ended. An event does not say whether a lease has expired or
-// was revoked, so both count. Copies that are not on a lease of their own would never expire, and are deleted.
-func (c *v3ends) markExpiries(ctx context.Context, events []event) error {
+// prepareGuarded marks the deletes of keys whose leases are left to expire. Copies that are not on a lease of their own
+// would never expire, and are deleted.
+func (c *v3ends) prepareGuarded(ctx context.Context, events []event) error {
 	if c.leases == nil {
 		return nil
 	}
@@ -36,9 +38,9 @@ func (c *v3ends) markExpiries(ctx context.Context, events []event) error {
 		if err != nil || source.GrantedTTL > 0 {
 			return err
 		}
-		there, err := c.destination.timeToLive(ctx, id, false)
+		there, leave, err := c.leases.mustLeave(ctx, id)
 		for _, change := range deletes[id] {
-			change.expired, change.lingers = true, time.Duration(there.GetGrantedTTL())*time.Second
+			change.expired, change.lingers = leave, time.Duration(there.GetGrantedTTL())*time.Second
 		}
 		return err
 	})
@@ -56,32 +58,48 @@ func (*v3ends) listDestination(context.Context, string) (tree, error) {
 	return nil, errors.ErrUnsupported // v3 has no directories to remove
 }
 
-// isRenewed reports whether the key's lease was renewed later than this run has renewed it. That changes no revision.
 func (c *v3ends) isRenewed(ctx context.Context, got *node) (bool, error) {
 	if c.leases == nil { // the key is no copy that was left to expire
 		return true, nil
 	}
 	there, err := c.destination.timeToLive(ctx, got.lease, false)
-	if err != nil || there.GrantedTTL == 0 {
-		return false, err
-	}
-	renewedAt := time.Now().Add(-time.Duration(there.GrantedTTL-there.TTL) * time.Second)
-	entry, _ := c.leases.get(got.lease)
-	isLater := func(t time.Time) bool { return renewedAt.Sub(t) > renewalSlack }
-	return isLater(entry.renewedAt) && isLater(c.leases.began), nil
+	return err == nil && c.leases.isRenewed(got.lease, there), err
 }
 
-// leave stops renewing the copy of a lease that has ended at the source, and forgets it once it has expired.
-func (l *leases) leave(ctx context.Context, id int64) error {
-	there, err := l.to.timeToLive(ctx, id, false)
+// isRenewed reports whether a copy was renewed later than this run has renewed it. That changes no revision.
+func (l *leases) isRenewed(id int64, there *pb.LeaseTimeToLiveResponse) bool {
+	renewedAt := time.Now().Add(-time.Duration(there.GrantedTTL-there.TTL) * time.Second)
+	isLater := func(t time.Time) bool { return renewedAt.Sub(t) > renewalSlack }
+	entry, _ := l.get(id)
+	return there.GrantedTTL > 0 && isLater(entry.renewedAt) && isLater(l.began)
+}
+
+// mustLeave reports whether the copy of a lease that has ended at the source must be left to expire. No event tells
+// an expiry from a revocation, but a lease that has ended before its time was revoked. Clients do that when they
+// stop, and their locks must then be free at the destination too.
+func (l *leases) mustLeave(ctx context.Context, id int64) (there *pb.LeaseTimeToLiveResponse, leave bool, err error) {
+	if there, err = l.to.timeToLive(ctx, id, false); err != nil {
+		return nil, true, err
+	}
+	entry, _ := l.get(id)
+	wasRevoked := time.Until(entry.livesUntil) > renewalSlack
+	return there, !wasRevoked || l.isRenewed(id, there), nil
+}
+
+// endGuarded is end, unless the copy must be left to expire. It is then forgotten once it has.
+func (l *leases) endGuarded(ctx context.Context, id int64) error {
+	there, leave, err := l.mustLeave(ctx, id)
 	switch {
 	case err != nil:
+		return err
 	case there.GrantedTTL == 0:
 		l.forget(id)
-	default:
+	case leave:
 		l.set(id, lease{due: time.Now().Add(max(recheck, time.Duration(there.TTL)*time.Second/2))})
+	default:
+		return l.end(ctx, id)
 	}
-	return err
+	return nil
 }
 
 // postpone puts off the renewal of a copy that outlasts the source's lease, and reports whether it has. So a copy

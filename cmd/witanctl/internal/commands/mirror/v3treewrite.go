@@ -124,6 +124,9 @@ func (r *rewrite) add(ctx context.Context, c change, t *timer) error {
 	case c.node == nil:
 		r.removeTree(c)
 	case c.node.dir:
+		if c.replacesFile {
+			r.groups = append(r.groups, operations{remove([]byte(key), nil)})
+		}
 		r.setTimer(c.key, t)
 		_, err := r.retime(ctx, c.key, true)
 		return err
