@@ -885,7 +885,7 @@ paths:
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/services/example-web/b -XDELETE
         {"id":"b",…}
-      description: This also removes an instance that is down. Nothing remembers its weight.
+      description: This also removes an instance that is down. Its weight is forgotten, unless an operator has set it and its host is drained.
       responses: *instanceWriteResponses
 
   /v2/services/{name}/{id}/down:
@@ -5120,6 +5120,7 @@ components:
           type: array
           items: { $ref: '#/components/schemas/Instance' }
         down: { $ref: '#/components/schemas/DownInstances' }
+        retired: { type: boolean, description: 'With `down=true`, true if the service has no instance and the v3 key `/services/_retired/NAME` exists.' }
     ServiceInstances:
       type: object
       required: [index, view, name, instances, skipped]
@@ -5189,7 +5190,7 @@ components:
       properties:
         host: { type: string }
         reason: { type: string }
-        user: { type: string, description: Who has drained the host. It is empty without authentication. }
+        user: { type: string, description: Who has drained the host or has last changed the reason. It is empty without authentication. }
         since: { type: string, format: date-time }
     DrainRequest:
       type: object

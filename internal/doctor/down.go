@@ -26,6 +26,23 @@ func (f *Findings) addDown(l service.Listing) {
 	}
 }
 
+// addEmpty adds the services whose instances have all deregistered.
+func (f *Findings) addEmpty(l service.Listing) {
+	if l.HidesV3() { // the instances may be there
+		return
+	}
+	empty := slices.DeleteFunc(slices.Clone(l.Services), func(s service.Service) bool { return len(s.Instances) > 0 || len(s.Down) > 0 || s.Retired })
+	empty, rest := firstFew(empty)
+	for _, s := range empty {
+		f.add(Note, fmt.Sprintf("the service %s has no instance", shell.Printable(s.Name)),
+			fmt.Sprintf("Start its instances, or the witanctl register that lists them. If the service is retired, run witanctl put %s yes.",
+				shell.Quote(service.Dir+"/_retired/"+s.Name)))
+	}
+	if rest > 0 {
+		f.add(Note, fmt.Sprintf("%d more services have no instance", rest), "Run witanctl services.")
+	}
+}
+
 // addDrains adds each drained host, and the instances that serve on one.
 func (f *Findings) addDrains(l service.Listing) {
 	for _, d := range l.Drains {

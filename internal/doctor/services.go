@@ -41,6 +41,7 @@ func (f Findings) WithServices(l service.Listing) Findings {
 	}
 
 	f.addDown(l)
+	f.addEmpty(l)
 	f.addDrains(l)
 
 	// These are notes, because a cluster may not use DNS, and only a gateway may serve it.

@@ -21,6 +21,8 @@ const (
 	DownName = "_down"
 	// DrainedName is the directory in Dir that has a DrainRecord for each host.
 	DrainedName = "_drained"
+	// OverridesName is the directory in Dir that has the weights that operators have set.
+	OverridesName = "_weights"
 
 	// DownFor is the TTL of a DownRecord.
 	DownFor = 24 * time.Hour
@@ -44,10 +46,10 @@ func IsDownKey(key string) bool {
 	return below && child == DownName && CheckName(name) == nil
 }
 
-// IsStateKey reports whether a cleaned v2 key belongs to the down records or to the drains. Those describe the
-// present, so whatever restores or replaces a directory leaves them alone.
+// IsStateKey reports whether a cleaned v2 key belongs to the down records, the drains or the overrides. Those
+// describe the present, so whatever restores or replaces a directory leaves them alone.
 func IsStateKey(key string) bool {
-	return IsDownKey(key) || strings.HasPrefix(key+"/", Dir+"/"+DrainedName+"/")
+	return IsDownKey(key) || strings.HasPrefix(key+"/", Dir+"/"+DrainedName+"/") || strings.HasPrefix(key+"/", Dir+"/"+OverridesName+"/")
 }
 
 // Outage says why an instance is down, and since when.

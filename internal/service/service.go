@@ -62,6 +62,10 @@ type Service struct {
 	Name      string     `json:"name"`
 	Instances []Instance `json:"instances"`
 	Down      []Down     `json:"down,omitempty"` // only if the reader asks for them
+
+	// Retired means that the service has no instance, and that an operator has said that it needs none. It is set only
+	// if the reader asks what is down.
+	Retired bool `json:"retired,omitempty"`
 }
 
 // Skipped is a key below Dir that is no instance.

@@ -14,8 +14,12 @@ import (
 	"github.com/witan-kv/witan/openapi/client"
 )
 
-// downReportInterval is the time between two reports of an instance that stays down. Its record lasts for a day.
-const downReportInterval = time.Hour
+const (
+	// downReportInterval is the time between two reports of an instance that stays down. Its record lasts for a day.
+	downReportInterval = time.Hour
+	// newReasonInterval is the least time between two reports, so that alternating reasons cost few writes.
+	newReasonInterval = 15 * time.Second
+)
 
 // ErrHandedOver is a cause for a registration's context that leaves the instance as it is, because another
 // registration of the same address follows at once.
@@ -31,7 +35,8 @@ func (f *DownError) Error() string { return f.Reason }
 
 // RegisterChecked is [Registry.RegisterWith] for an instance that can be unhealthy. Send the result of each check to
 // results, where nil means that it has passed. The instance is listed from a pass until the next failure, and is
-// shown as down from then until the next pass. Nothing is written before the first result.
+// shown as down from then until the next pass. Nothing is written before the first result. A new reason is
+// shown within 15 seconds.
 //
 // When ctx ends, the instance is removed. But if the cause of ctx is a [*DownError], it stays visible as down.
 //
@@ -92,15 +97,25 @@ func (g *registration) stay(ctx context.Context, first *DownError, results <-cha
 	}
 }
 
-// keepDown reports the latest failure now and after each downReportInterval, until ctx ends or a permanent error.
+// keepDown reports the latest failure now, when its reason changes, and after each downReportInterval. It returns
+// when ctx ends, or with a permanent error.
 func (g *registration) keepDown(ctx context.Context, latest func() *DownError) error {
 	for {
-		_, err := retry(ctx, func() (struct{}, error) { return struct{}{}, g.markDown(context.WithoutCancel(ctx), latest()) })
+		reported, err := retry(ctx, func() (*DownError, error) {
+			f := latest()
+			return f, g.markDown(context.WithoutCancel(ctx), f)
+		})
 		if ctx.Err() != nil {
 			return nil
 		}
-		if err != nil || !ctxtime.Sleep(ctx, downReportInterval) {
+		if err != nil {
 			return err
+		}
+		due := time.Now().Add(downReportInterval)
+		for isCurrent := true; isCurrent; isCurrent = latest().Reason == reported.Reason && time.Now().Before(due) {
+			if !ctxtime.Sleep(ctx, newReasonInterval) {
+				return nil
+			}
 		}
 	}
 }

@@ -30,6 +30,11 @@ type registration struct {
 	value      string
 	attributes Attributes
 
+	// ownWeight is the weight for writes through the route: the given one, or the last above 0 that the key has had.
+	// The members remember a drain and its end, and a 0 that is repeated from here would outlast both.
+	ownWeight int
+	direct    bool // the last write had no route, so only this registration remembers a drain
+
 	spoiled bool // the key has another value now; the next renewal replaces it
 	written bool // the key or a down record may exist
 }
@@ -57,13 +62,13 @@ func (g *registration) keepListed(ctx context.Context) error {
 // takeOver makes the first write. The key of an earlier run may still exist, and the route keeps its weight. That is
 // right only for a drain.
 func (g *registration) takeOver(ctx context.Context) (*client.Node, error) {
-	wanted := g.weight()
+	wanted := g.ownWeight
 	n, err := g.write(ctx, nil)
 	if err != nil {
 		return nil, err
 	}
 	if existed := n.CreatedIndex != n.ModifiedIndex; existed && g.weight() != wanted && g.weight() != 0 {
-		g.attributes.Weight = &wanted
+		g.attributes.Weight, g.ownWeight = &wanted, wanted
 		err = g.route.call(context.WithoutCancel(ctx), http.MethodPatch, "", map[string]int{"weight": wanted})
 	}
 	return n, err
@@ -72,7 +77,7 @@ func (g *registration) takeOver(ctx context.Context) (*client.Node, error) {
 // finish removes the instance, or marks it as down if a DownError has ended ctx. It returns the last attributes and err.
 func (g *registration) finish(ctx context.Context, err error) (Attributes, error) {
 	if errors.Is(context.Cause(ctx), ErrHandedOver) {
-		return g.attributes, err
+		return g.lastAttributes(), err
 	}
 	failure, failed := errors.AsType[*DownError](context.Cause(ctx))
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), min(g.ttl, cleanupTimeout))
@@ -89,7 +94,16 @@ func (g *registration) finish(ctx context.Context, err error) (Attributes, error
 		}
 		return none, err
 	})
-	return g.attributes, err
+	return g.lastAttributes(), err
+}
+
+// lastAttributes returns the attributes with which the next registration continues this one.
+func (g *registration) lastAttributes() Attributes {
+	a := g.attributes
+	if !g.direct && g.weight() == 0 {
+		a.Weight = new(g.ownWeight)
+	}
+	return a
 }
 
 // write lists the instance, and returns its node. It is awaited even if ctx ends, or it could be applied after the removal.
@@ -97,7 +111,8 @@ func (g *registration) write(ctx context.Context, prevExist *bool) (*client.Node
 	awaited := context.WithoutCancel(ctx)
 	var r *client.Response
 	err := g.route.call(awaited, http.MethodPut, fmt.Sprint("?ttl=", coord.Seconds(g.ttl)), g.body())
-	if errors.Is(err, errNoRoute) {
+	g.direct = errors.Is(err, errNoRoute)
+	if g.direct {
 		r, err = g.client.Set(awaited, g.key, g.value, &client.SetOptions{TTL: g.ttl, PrevExist: prevExist})
 	}
 	g.written = g.written || err == nil || errors.Is(err, client.ErrOutcomeUnknown)
@@ -118,7 +133,7 @@ func (g *registration) write(ctx context.Context, prevExist *bool) (*client.Node
 func (g *registration) body() map[string]any {
 	meta := map[string]string{}
 	maps.Copy(meta, g.attributes.Meta)
-	return map[string]any{"address": g.address, "weight": g.weight(), "tags": append([]string{}, g.attributes.Tags...), "meta": meta}
+	return map[string]any{"address": g.address, "weight": g.ownWeight, "tags": append([]string{}, g.attributes.Tags...), "meta": meta}
 }
 
 func (g *registration) weight() int { return *cmp.Or(g.attributes.Weight, new(service.DefaultWeight)) }
@@ -179,6 +194,7 @@ func (g *registration) note(r *client.Response) (urgent bool) {
 	}
 	if in, err := service.Parse(path.Base(g.key), r.Node.Value); err == nil && in.Address == g.address {
 		g.value, g.attributes = r.Node.Value, Attributes{Weight: &in.Weight, Tags: in.Tags, Meta: in.Meta}
+		g.ownWeight = cmp.Or(in.Weight, g.ownWeight)
 	}
 	g.spoiled = r.Node.Value != g.value
 	return r.Node.Expiration == nil

@@ -68,7 +68,8 @@ func (r Registry) Register(ctx context.Context, address string) error {
 // RegisterWith is Register with attributes. When somebody else changes them, as [Registry.SetWeight]
 // does, the change stays. It returns the last ones, so that the next registration can keep them.
 //
-// An instance that was drained and has expired comes back drained, and so does any on a drained host.
+// An instance that was drained and has expired comes back drained, and so does any on a drained host. In /services
+// the members remember that, so the result has the weight from before the drain.
 // In /services, the user needs to read the instance's key too, and v3 must not have an instance with the same ID.
 func (r Registry) RegisterWith(ctx context.Context, address string, a Attributes) (Attributes, error) {
 	g, err := r.registration(address, a)
@@ -76,6 +77,25 @@ func (r Registry) RegisterWith(ctx context.Context, address string, a Attributes
 		return a, err
 	}
 	return g.finish(ctx, g.keepListed(ctx))
+}
+
+// Deregister removes an instance that a process has left behind, whether it is listed or down. It is no error if
+// there is none.
+func (r Registry) Deregister(ctx context.Context, address string) error {
+	g, err := r.registration(address, Attributes{})
+	if err != nil {
+		return err
+	}
+	_, err = retry(ctx, func() (none struct{}, err error) {
+		if err = g.route.call(ctx, http.MethodDelete, "", nil); errors.Is(err, errNoRoute) {
+			_, err = r.Client.Delete(ctx, g.key, nil)
+		}
+		return none, err
+	})
+	if errors.Is(err, client.ErrKeyNotFound) {
+		return nil
+	}
+	return err
 }
 
 func (r Registry) registration(address string, a Attributes) (*registration, error) {
@@ -93,6 +113,7 @@ func (r Registry) registration(address string, a Attributes) (*registration, err
 	if g.ttl < time.Second {
 		return nil, fmt.Errorf("a TTL of %s is too short; the least is 1s", g.ttl)
 	}
+	g.ownWeight = g.weight()
 	var err error
 	g.value, err = service.Instance{Address: address, Weight: g.weight(), Tags: a.Tags, Meta: a.Meta}.Value()
 	return g, err

@@ -374,7 +374,7 @@ type Drain struct {
 	Reason string    `json:"reason"`
 	Since  time.Time `json:"since"`
 
-	// User Who has drained the host. It is empty without authentication.
+	// User Who has drained the host or has last changed the reason. It is empty without authentication.
 	User string `json:"user"`
 }
 
@@ -728,6 +728,9 @@ type Service struct {
 	Down      *DownInstances `json:"down,omitempty"`
 	Instances []Instance     `json:"instances"`
 	Name      string         `json:"name"`
+
+	// Retired With `down=true`, true if the service has no instance and the v3 key `/services/_retired/NAME` exists.
+	Retired *bool `json:"retired,omitempty"`
 }
 
 // ServiceAPIs The APIs whose instances are all included, as far as you have permission to read them. Present only if the cluster is unified.
@@ -3165,7 +3168,7 @@ func (c *Client) HeadService(ctx context.Context, name string, params *HeadServi
 
 // DeregisterInstance Remove an instance
 //
-// This also removes an instance that is down. Nothing remembers its weight.
+// This also removes an instance that is down. Its weight is forgotten, unless an operator has set it and its host is drained.
 //
 // Corresponds with DELETE /v2/services/{name}/{id} (the `DeregisterInstance` operationId).
 func (c *Client) DeregisterInstance(ctx context.Context, name string, id string, params *DeregisterInstanceParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -15073,7 +15076,7 @@ func (c *ClientWithResponses) HeadServiceWithResponse(ctx context.Context, name 
 
 // DeregisterInstanceWithResponse Remove an instance
 //
-// This also removes an instance that is down. Nothing remembers its weight.
+// This also removes an instance that is down. Its weight is forgotten, unless an operator has set it and its host is drained.
 //
 // Returns a wrapper object for the known response body format(s).
 //

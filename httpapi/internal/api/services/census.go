@@ -79,6 +79,15 @@ func (c census) dropRetired(ctx context.Context, src Source) error {
 	if !slices.ContainsFunc(slices.Collect(maps.Values(c)), func(t tally) bool { return t.instances == 0 }) {
 		return nil
 	}
+	return eachRetired(ctx, src, func(name string) {
+		if c[name].instances == 0 {
+			delete(c, name)
+		}
+	})
+}
+
+// eachRetired calls f with the name of each retired service, from the member's own copy.
+func eachRetired(ctx context.Context, src Source, f func(name string)) error {
 	space, err := openV3(ctx, src, allOfV3)
 	if space == nil || err != nil {
 		return err
@@ -86,9 +95,7 @@ func (c census) dropRetired(ctx context.Context, src Source) error {
 	r := &pb.RangeRequest{Serializable: true}
 	r.Key, r.RangeEnd = keyrange.Prefix(retiredPrefix).Request()
 	_, err = space.Walk(ctx, r, func(at v3kv.Cursor) bool {
-		if name := strings.TrimPrefix(at.Key(), retiredPrefix); c[name].instances == 0 {
-			delete(c, name)
-		}
+		f(strings.TrimPrefix(at.Key(), retiredPrefix))
 		return true
 	})
 	return err

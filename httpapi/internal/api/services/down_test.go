@@ -98,6 +98,7 @@ func TestDownInstances(t *testing.T) {
 	onInstanceRoutes(t, map[string]func(instanceRoutes){
 		"reports": instanceRoutes.downReports, "expiries": instanceRoutes.expiries, "limit": instanceRoutes.limitOfRecords,
 		"permanent": instanceRoutes.permanentInstances, "permissions": instanceRoutes.downPermissions, "flapping": instanceRoutes.flapping,
+		"empty": instanceRoutes.emptyServices,
 	})
 }
 
@@ -241,13 +242,30 @@ func (x instanceRoutes) flapping() {
 		x.expectStates(fmt.Sprintf("web/a:1=0(failure %d)", i))
 	}
 
-	// While the check keeps failing, nothing is written.
-	before := x.expectStates("web/a:1=0(failure 4)")
-	for range 5 {
-		report(&recipe.DownError{Reason: "another"})
+	// While the check keeps failing, only a new reason is written.
+	fail := func(seconds int) {
+		for i := range seconds {
+			report(&recipe.DownError{Reason: "another", Output: fmt.Sprint(i)})
+		}
 	}
-	if after := x.expectStates("web/a:1=0(failure 4)"); after.Index != before.Index {
+	fail(20)
+	before := x.expectStates("web/a:1=0(another)")
+	fail(60)
+	if after := x.expectStates("web/a:1=0(another)"); after.Index != before.Index {
 		x.t.Errorf("the index has moved from %d to %d", before.Index, after.Index)
+	}
+}
+
+func (x instanceRoutes) emptyServices() {
+	for _, name := range []string{"db", "old"} {
+		x.register(name+"/a:1", 1)
+		x.expect("DELETE "+name+"/a:1", "", 200, "")
+	}
+	apitest.PutService(x.t, apitest.AwaitV3(x.t, x.member.Node), "/_retired/old", "yes", 0)
+	x.request("GET /v2/services?down=true", "", 200, `{"name":"db","instances":[]},{"name":"old","instances":[],"retired":true}`)
+	_, report := apitest.Request(x.t, x.address, "GET", "/v2/cluster", "")
+	if !strings.Contains(report, "the service db has no instance") || strings.Contains(report, "service old") {
+		x.t.Errorf("the report is %s", report)
 	}
 }
 

@@ -118,10 +118,9 @@ func (c *drainCall) drain(ctx context.Context) (service.DrainResult, error) {
 		if recorded && len(ops) == 0 {
 			return c.drained(l, d), c.checkV3(l)
 		}
-		if d.node == nil {
-			d.User, d.Since = access.UserOf(ctx), shownTime(c.server.config.Now())
+		if hasNewReason := c.Reason != "" && c.Reason != d.Reason; d.node == nil || hasNewReason {
+			d.User, d.Reason, d.Since = access.UserOf(ctx), c.Reason, shownTime(c.server.config.Now())
 		}
-		d.Reason = cmp.Or(c.Reason, d.Reason)
 		record := replace(drainedDir.Child(c.host), jsonText(d.DrainRecord), d.node)
 		err = c.do(ctx, slices.Concat(guards, ops, []store.Command{record}))
 		if isConflict(err) {
@@ -291,7 +290,7 @@ func (c *drainCall) planRestore(ctx context.Context, key store.Key, weight int, 
 		return nil, nil, err
 	}
 	restored.Address, restored.Down = down.instance.Address, true
-	down.WeightSet = true // its program has seen the 0, and may ask for that when it returns
+	down.WeightSet = true // a client of 0.12.0 has seen the 0, and may ask for that when it returns
 	down.Value, err = service.WithWeight(key.Name(), down.Value, weight)
 	return []store.Command{rewrite(down.node, jsonText(down.DownRecord))}, restored, err
 }

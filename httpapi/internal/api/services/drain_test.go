@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -16,7 +17,8 @@ func TestDrainedHosts(t *testing.T) {
 	onInstanceRoutes(t, map[string]func(instanceRoutes){
 		"weights": instanceRoutes.drainedWeights, "refusals": instanceRoutes.drainRefusals, "races": instanceRoutes.drainRaces,
 		"registry": instanceRoutes.drainedRegistry, "many": instanceRoutes.drainOfMany, "pruning": instanceRoutes.pruning,
-		"rejected registry": instanceRoutes.rejectedRegistry,
+		"rejected registry": instanceRoutes.rejectedRegistry, "lost record": instanceRoutes.lostRecord,
+		"restarts": instanceRoutes.drainedRestarts, "authors": instanceRoutes.drainAuthors, "crowd": instanceRoutes.drainedCrowd,
 	})
 }
 
@@ -127,7 +129,7 @@ func (x instanceRoutes) drainRaces() {
 	x.expectStates("web/a:1=1 web/a:2=3 web/a:3=5 web/b:1=1 web/b:2=2 web/c:1=0")
 }
 
-// A running registration sees the drain's 0, and asks for it when it returns.
+// A running registration sees the drain's 0, and gets its weight back all the same.
 func (x instanceRoutes) drainedRegistry() {
 	sick := &recipe.DownError{Reason: "sick"}
 	report := x.checked("web", "a:1", 3)
@@ -196,5 +198,91 @@ func (x instanceRoutes) pruning() {
 	x.request("PUT /v2/settings/services?prune=true&hidden=true", `{"web":{"b":"b:1"}}`, 200, "", "Content-Type: application/json")
 	if l := x.expectStates("db/a:2=1(sick) web/b=1"); len(l.Drains) != 1 {
 		x.t.Errorf("the drains are %v", l.Drains)
+	}
+}
+
+// Without a down record, only the registration knows its weight.
+func (x instanceRoutes) lostRecord() {
+	report := x.checked("web", "a:1", 3)
+	report(nil)
+	x.expect("PATCH web/a:1", `{"weight":7}`, 200, "")
+	time.Sleep(time.Second)
+	x.request("PUT /v2/drains/a", `{"force":true}`, 200, "")
+	time.Sleep(time.Second)
+	report(&recipe.DownError{Reason: "sick"})
+	x.request("DELETE /v2/keys/services/web/_down/a:1", "", 200, "")
+	x.request("DELETE /v2/drains/a", "", 200, "")
+	report(nil)
+	x.expectStates("web/a:1=7")
+
+	// A drain by hand outlasts an expiry.
+	x.request(`PUT /v2/keys/services/web/a:1?ttl=1&value={"weight":0}`, "", 200, "")
+	time.Sleep(10 * time.Second)
+	x.expectStates("web/a:1=0")
+}
+
+func (x instanceRoutes) drainedRestarts() {
+	ids := []string{"web/a:1", "web/a:2", "web/a:3", "web/a:4", "web/a:5", "web/a:6"}
+	restart := func(weight int) {
+		for _, id := range ids {
+			x.expect("DELETE "+id, "", 200, "")
+			x.register(id, weight)
+		}
+	}
+	for _, id := range ids {
+		x.register(id, 3)
+	}
+	x.expect("PATCH web/a:1", `{"weight":7}`, 200, "")
+	x.expect("PATCH web/a:2", `{"weight":0}`, 200, "")
+	x.expect("PATCH web/a:6", `{"weight":9}`, 200, "")
+	x.request(`PUT /v2/keys/services/web/a:6?value={"weight":2}`, "", 200, "") // that outdates the override
+	x.request("PUT /v2/drains/a", `{"force":true}`, 200, "")
+	x.expect("PATCH web/a:3", `{"weight":8}`, 200, "")
+	x.expect("PATCH web/a:4", `{"weight":0}`, 200, "")
+	x.expect("PUT web/a:1/down", `{"reason":"shutting down"}`, 200, "")
+	restart(3)
+	restart(4)
+	x.expect("PUT web/a:3/down", `{"reason":"not ready"}`, 200, "")
+	x.register("web/a:3", 4) // the libraries always ask for their own weight
+	x.request("DELETE /v2/drains/a", "", 200, "")
+	x.expectStates("web/a:1=7 web/a:2=0 web/a:3=8 web/a:4=0 web/a:5=4 web/a:6=4")
+
+	restart(5)
+	x.expectStates("web/a:1=5 web/a:2=5 web/a:3=5 web/a:4=5 web/a:5=5 web/a:6=5")
+	x.request("GET /v2/keys/services/_weights", "", 404, "")
+}
+
+func (x instanceRoutes) drainAuthors() {
+	const first = `"reason":"disk","user":"ann","since":"2001-01-01T00:00:00Z"`
+	apitest.SetKey(x.t, x.member, "/services/_drained/a", "{"+first+"}")
+	apitest.AddUser(x.t, x.member, "bob", "/services/*", "/services/*")
+	apitest.EnableAuth(x.t, x.member)
+	bob := apitest.Basic("bob:pw")
+	x.request("PUT /v2/drains/a", `{"force":true}`, 200, first, bob)
+	x.request("PUT /v2/drains/a", `{"force":true,"reason":"disk"}`, 200, first, bob)
+	x.request("PUT /v2/drains/a", `{"force":true,"reason":"kernel"}`, 200, `"reason":"kernel","user":"bob"`, bob)
+	if since := x.expectStates("", bob).Drains[0].Since; since.Year() == 2001 {
+		x.t.Errorf("the new reason dates from %s", since)
+	}
+}
+
+func (x instanceRoutes) drainedCrowd() {
+	const n = 40
+	x.request("PUT /v2/drains/a", `{"force":true}`, 200, "")
+	var writes atomic.Int64
+	x.member.beforeWrite.Store(new(func() {
+		writes.Add(1)
+		time.Sleep(time.Millisecond)
+	}))
+	var registering sync.WaitGroup
+	for i := range n {
+		registering.Go(func() { x.register(fmt.Sprint("web/a:", i+1), 2) })
+	}
+	registering.Wait()
+	if got := writes.Load(); got > n {
+		x.t.Errorf("%d registrations took %d writes", n, got)
+	}
+	if _, body := apitest.Request(x.t, x.address, "DELETE", "/v2/drains/a", ""); strings.Count(body, `"weight":2`) != n {
+		x.t.Errorf("the drain ends with %s", body)
 	}
 }

@@ -129,6 +129,9 @@ func (c *collector) collect(ctx context.Context, r reading) error {
 	if err == nil && r.v3 != nil {
 		revision, err = c.addV3(ctx, r.v3)
 	}
+	if err == nil && c.query.Down && c.query.census == nil {
+		err = c.markRetired(ctx, r.source)
+	}
 	c.View = c.query.Rights.view(revision)
 	return err
 }

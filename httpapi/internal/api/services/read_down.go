@@ -86,6 +86,24 @@ func (c *collector) addDrains(ctx context.Context, src Source) error {
 	}
 }
 
+// markRetired marks the retired ones among the services without instances.
+func (c *collector) markRetired(ctx context.Context, src Source) error {
+	empty := map[string]*service.Service{}
+	for i, s := range c.Services {
+		if len(s.Instances) == 0 {
+			empty[s.Name] = &c.Services[i]
+		}
+	}
+	if len(empty) == 0 {
+		return nil
+	}
+	return eachRetired(ctx, src, func(name string) {
+		if s := empty[name]; s != nil {
+			s.Retired = true
+		}
+	})
+}
+
 // valueOf returns the value of the entry that the tree has just returned.
 func valueOf(e *store.Entry, tree *store.Tree) (string, error) {
 	if e.Large > 0 {

@@ -63,6 +63,7 @@ type Server struct {
 	config Config
 	fresh  rest.Freshness
 	lists  *lists
+	drains *recordLocks
 }
 
 // New returns a Server for the keys of src.
@@ -74,7 +75,7 @@ func New(src Source, c Config) *Server {
 	}
 	return &Server{
 		source: src, config: c, fresh: rest.Freshness{Confirm: confirm, Advice: ", or accept an old list with maxStale=0"},
-		lists: newLists(src, c),
+		lists: newLists(src, c), drains: newRecordLocks(),
 	}
 }
 

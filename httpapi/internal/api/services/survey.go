@@ -24,11 +24,12 @@ func Readable(r Rights, l service.Listing) (readable service.Listing) {
 		return r.shows(store.ParseKey(key))
 	}
 	for _, s := range l.Services {
+		showsEmpty := len(s.Instances) == 0 && r.shows(root.Child(s.Name))
 		s.Instances = slices.DeleteFunc(slices.Clone(s.Instances), func(in service.Instance) bool { return !reads(in.API, v3Root+s.Name+"/"+in.ID) })
 		if !r.shows(root.Child(s.Name)) {
 			s.Down = nil
 		}
-		if len(s.Instances) > 0 || len(s.Down) > 0 {
+		if len(s.Instances) > 0 || len(s.Down) > 0 || showsEmpty {
 			readable.Services = append(readable.Services, s)
 		}
 	}

@@ -22,11 +22,18 @@ type plan struct {
 	ttl     int64
 	down    *service.Outage
 	drained string // the host, if its drain holds the weight back
+	weight  int    // that a PATCH or a registration asks for, whether or not it is held back
 }
 
 // write serves a PUT, PATCH or DELETE. It reads the keys, and writes on the condition that they are still
 // the same. It tries again until no other write comes between.
 func (c *instanceCall) write(ctx context.Context) (plan, error) {
+	var unlock func()
+	defer func() {
+		if unlock != nil {
+			unlock()
+		}
+	}()
 	for try := 0; ; try++ {
 		// The member's copy may lag. That is good enough for a renewal, whose condition checks it, and for
 		// nothing that responds without a write or depends on the TTL.
@@ -44,6 +51,15 @@ func (c *instanceCall) write(ctx context.Context) (plan, error) {
 		}
 		if err != nil || len(p.ops) == 0 {
 			return p, err
+		}
+		if host := changedDrain(p.ops); host != "" && unlock == nil {
+			if unlock, err = c.server.drains.lock(ctx, host); err != nil {
+				return plan{}, err
+			}
+			continue // the record may have changed during the wait
+		}
+		if c.change.SetsWeight() {
+			p.ops = append(p.ops, setOverride(c.key, p.weight))
 		}
 		if err := c.do(ctx, p); !isConflict(err) {
 			return p, err
@@ -160,6 +176,7 @@ func (c *instanceCall) planValue(ctx context.Context, stored string) (plan, erro
 
 // weigh gives p's value a weight, unless the drain of its host holds that back.
 func (c *instanceCall) weigh(p plan, m move, weight int) (_ plan, err error) {
+	p.weight = weight
 	allowed := m.to.hold(c.key, weight)
 	if allowed != weight {
 		p.drained = m.to.Host
@@ -183,8 +200,13 @@ func (c *instanceCall) planArrival(ctx context.Context, old *store.Node, down *d
 	if err != nil {
 		return plan{}, err
 	}
-	if held, ok := m.from.release(c.key); ok {
-		// A 0 is the drain's own, also in the request: a client repeats the weight that it has last seen.
+	set, err := c.server.readOverride(ctx, c.key)
+	if err != nil {
+		return plan{}, err
+	}
+	held, isHeld := m.from.release(c.key)
+	if isHeld {
+		// A 0 is the drain's own, also in the request: a client of 0.12.0 repeats the weight that it has last seen.
 		in.Weight, last.Weight = cmp.Or(in.Weight, held), cmp.Or(last.Weight, held)
 	}
 	p := plan{status: http.StatusCreated, value: c.first}
@@ -194,6 +216,13 @@ func (c *instanceCall) planArrival(ctx context.Context, old *store.Node, down *d
 			in.Weight = last.Weight
 		}
 		p.ops, permanent = []store.Command{remove(down.node)}, down.Permanent
+	}
+	isOutdated := (isHeld && !set.is(held)) || (down != nil && !set.is(last.Weight))
+	if m.to.node != nil && set.node != nil && !isOutdated {
+		in.Weight = set.weight
+	}
+	if !set.is(in.Weight) {
+		p.ops = append(p.ops, set.removal()...)
 	}
 	p, err = c.weigh(p, m, in.Weight)
 	cmd := replace(c.key, p.value, old)
@@ -217,8 +246,8 @@ func (c *instanceCall) planOutage(ctx context.Context, p plan, old *store.Node) 
 	return p, err
 }
 
-// planRemoval returns a clean deregistration, after which nothing remembers the instance or its weight. old is nil
-// if the instance is down.
+// planRemoval returns a clean deregistration, after which nothing remembers the instance. Only on a drained host, a
+// weight that an operator has set stays. old is nil if the instance is down.
 func (c *instanceCall) planRemoval(ctx context.Context, old *store.Node) (plan, error) {
 	down, err := c.server.readDown(ctx, c.key)
 	if err != nil {
@@ -238,8 +267,16 @@ func (c *instanceCall) planRemoval(ctx context.Context, old *store.Node) (plan, 
 	}
 	in, _ := service.Parse(c.id, p.value) // a value that is no instance has no host
 	drain, err := c.server.readDrain(ctx, in.Host)
-	if _, held := drain.release(c.key); held {
+	if err != nil {
+		return p, err
+	}
+	held, isHeld := drain.release(c.key)
+	if isHeld {
 		p.ops = append(p.ops, drain.ops()...)
+	}
+	set, err := c.server.readOverride(ctx, c.key)
+	if drain.node == nil || !set.is(cmp.Or(in.Weight, held)) {
+		p.ops = append(p.ops, set.removal()...)
 	}
 	return p, err
 }
@@ -265,6 +302,10 @@ func (c *instanceCall) do(ctx context.Context, p plan) error {
 	changesRecord := func(op store.Command) bool { return op.Op != store.OpCheck && op.Key == downKey(c.key) }
 	if err == nil && slices.ContainsFunc(p.ops, changesRecord) {
 		c.server.trimDown(ctx, c.key.Parent())
+	}
+	endsOverride := func(op store.Command) bool { return op.Op == store.OpCompareAndDelete && op.Key == overrideKey(c.key) }
+	if err == nil && slices.ContainsFunc(p.ops, endsOverride) {
+		c.server.removeIfEmpty(ctx, overridesDir)
 	}
 	return err
 }

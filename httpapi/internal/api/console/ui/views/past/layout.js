@@ -16,5 +16,5 @@ export const fitsLayout = (key) => LAYOUT.some((pattern) => pattern.test(key));
 /** @type {(key: string) => boolean} a copy of service.IsDownKey */
 export const isDownKey = (key) => /^\/services\/[^_/][^/]*\/_down(\/|$)/.test(key);
 
-/** @type {(key: string) => boolean} a copy of service.IsStateKey: down records and drains describe the present */
-export const isServiceState = (key) => isDownKey(key) || /^\/services\/_drained(\/|$)/.test(key);
+/** @type {(key: string) => boolean} a copy of service.IsStateKey: down records, drains and overrides describe the present */
+export const isServiceState = (key) => isDownKey(key) || /^\/services\/_(drained|weights)(\/|$)/.test(key);
