@@ -3,12 +3,12 @@ package trees
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/cmd/witanctl/internal/statedir"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/internal/util/durable"
 	"github.com/witan-kv/witan/internal/util/strictjson"
@@ -44,31 +44,10 @@ type journal struct {
 	lastWrite time.Time
 }
 
-// journalPlaces returns the directories for journals, best first.
-func journalPlaces() (places []string) {
-	if state := os.Getenv("XDG_STATE_HOME"); filepath.IsAbs(state) {
-		places = append(places, filepath.Join(state, "witanctl"))
-	} else if home, err := os.UserHomeDir(); err == nil {
-		if _, err := os.Stat(home); err == nil { // root could create /nonexistent
-			places = append(places, filepath.Join(home, ".local", "state", "witanctl"))
-		}
-	}
-	return append(places, filepath.Join(os.TempDir(), fmt.Sprint("witanctl-", os.Geteuid())))
-}
-
-// checkPlace rejects a directory in which another user could plant the values of a rollback.
-func checkPlace(place string) error {
-	info, err := os.Lstat(place)
-	if err == nil && !isPrivate(info) {
-		err = fmt.Errorf("%s is not a private directory of this user", place)
-	}
-	return err
-}
-
 // findJournals returns the journals whose names begin with prefix.
 func findJournals(prefix string, warnf func(string, ...any)) (found []*journal) {
-	for _, place := range journalPlaces() {
-		if checkPlace(place) != nil {
+	for _, place := range statedir.Places() {
+		if statedir.Check(place) != nil {
 			continue
 		}
 		entries, _ := os.ReadDir(place) // the user's own directory
@@ -117,7 +96,7 @@ func (j *journal) writeJSON(file string, v any) error {
 // save writes the journal anew, with the tree unless that is nil, in the first place that takes all of it.
 func (j *journal) save(prefix string, tree *treefile.Tree) error {
 	var failures []string
-	for _, place := range journalPlaces() {
+	for _, place := range statedir.Places() {
 		saved := *j
 		saved.dir = ""
 		if err := saved.create(place, prefix, tree); err != nil {
@@ -136,7 +115,7 @@ func (j *journal) create(place, prefix string, tree *treefile.Tree) (err error) 
 	if err := os.MkdirAll(place, 0o700); err != nil {
 		return err
 	}
-	if err := checkPlace(place); err != nil {
+	if err := statedir.Check(place); err != nil {
 		return err
 	}
 	if j.dir, err = os.MkdirTemp(place, prefix); err != nil {

@@ -1,6 +1,6 @@
 //go:build unix
 
-package trees
+package statedir
 
 import (
 	"os"
