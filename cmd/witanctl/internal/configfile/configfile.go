@@ -23,18 +23,24 @@ var ErrUnknownField = errors.New("unknown field")
 func Decode[T any](source, extension string) (documents []T, _ error) {
 	switch extension {
 	case ".toml":
+		if err := treefile.CheckTOMLDepth(source); err != nil { // explainTOML parses the file too
+			return nil, err
+		}
 		var document T
 		unknown, err := DecodeTOML(source, &document)
-		if len(unknown) > 0 {
-			err = fmt.Errorf("%w %s", ErrUnknownField, unknown[0])
+		if err != nil {
+			return nil, explainTOML[T](source, err)
 		}
-		return []T{document}, err
+		if len(unknown) > 0 {
+			return nil, unknownTOMLField(source, unknown[0])
+		}
+		return []T{document}, nil
 	case ".json": // YAML would take a comment for a part of the next value
 		if e, invalid := errors.AsType[*json.SyntaxError](json.Unmarshal([]byte(source), new(any))); invalid {
 			return nil, fmt.Errorf("line %d: %w", 1+strings.Count(source[:max(e.Offset-1, 0)], "\n"), e)
 		}
-		source = strings.ReplaceAll(source, "\n\t", "\n ") // YAML allows no tab at the start of a line
 	}
+	source = asYAML(source, extension)
 	decoder := yaml.NewDecoder(strings.NewReader(source))
 	decoder.KnownFields(true)
 	for {
@@ -42,10 +48,17 @@ func Decode[T any](source, extension string) (documents []T, _ error) {
 		if err := decoder.Decode(&document); errors.Is(err, io.EOF) {
 			return documents, nil
 		} else if err != nil {
-			return nil, err
+			return nil, explainYAML(source, err)
 		}
 		documents = append(documents, document)
 	}
+}
+
+func asYAML(source, extension string) string {
+	if extension != ".json" {
+		return source
+	}
+	return strings.ReplaceAll(source, "\n\t", "\n ") // YAML allows no tab at the start of a line
 }
 
 // DecodeTOML returns the fields that into does not have.
