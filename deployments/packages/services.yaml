@@ -8,7 +8,7 @@
 
 #services:
 #  - name: web
-#    address: 10.0.0.5:8080
+#    address: 10.0.0.5:8080  # or ":8080", with WITANCTL_ADVERTISE_HOST in witanctl.conf
 #    check: http://localhost:8080/health
 #    check_interval: 2s
 #    check_timeout: 5s
@@ -22,11 +22,12 @@
 #    address: 10.0.0.5:6379
 #    check: redis-cli -e ping     # a shell command, which runs as the user witanctl
 #
-#  - name: db                     # it need not be on this machine
+#  # List an instance that runs elsewhere on at least two machines, or it leaves the list when this one shuts down.
+#  - name: db
 #    address: db.example.com:5432
 #    check: tcp://db.example.com:5432
 #
 #  - name: admin
 #    address: 10.0.0.5:8443
 #    check: https://10.0.0.5:8443/health
-#    check_skip_verify: true      # or check_ca_file: FILE
+#    check_host: admin.example.com     # the name in its certificate; for a private CA, add check_ca_file: FILE

@@ -38,6 +38,7 @@ type healthCheck struct {
 	failures          int // in a row, after which a listed instance is down
 	storeOutput       bool
 
+	host       string // for the Host header and TLS, in place of the URL's
 	caFile     string
 	skipVerify bool
 	roots      *x509.CertPool // of caFile; see loadRoots
@@ -49,20 +50,27 @@ func (c *healthCheck) bind(cmd *cobra.Command) {
 	cmd.Flags().DurationVar(&c.timeout, "check-timeout", defaultCheckTimeout, "timeout for each health check")
 	cmd.Flags().IntVar(&c.failures, "check-failures", 1, "remove the address after this many consecutive failed checks")
 	cmd.Flags().BoolVar(&c.storeOutput, "check-store-output", false, "store the output of a failed check, where everybody who may read the service sees it")
+	cmd.Flags().StringVar(&c.host, "check-host", "", "host `name` that an HTTP check sends, and expects in the certificate, in place of the URL's")
 	cmd.Flags().StringVar(&c.caFile, "check-ca-file", "", "verify the certificate of an https:// check with the CAs in this `file`")
 	cmd.Flags().BoolVar(&c.skipVerify, "check-skip-verify", false, "do not verify the certificate of an https:// check")
 }
 
 func (c *healthCheck) validate() error {
 	switch {
-	case c.interval <= 0 || c.timeout <= 0:
-		return cli.Usagef("--check-interval and --check-timeout must be above 0")
+	case c.interval <= 0:
+		return cli.Usagef("--check-interval must be above 0")
+	case c.timeout <= 0:
+		return cli.Usagef("--check-timeout must be above 0")
 	case c.failures < 1:
 		return cli.Usagef("--check-failures must be at least 1")
 	case c.failures > 1 && c.target == "":
 		return cli.Usagef("--check-failures needs --check")
 	case c.storeOutput && c.target == "":
 		return cli.Usagef("--check-store-output needs --check")
+	case c.host != "" && !strings.HasPrefix(c.scheme(), "http"):
+		return cli.Usagef("--check-host needs an http:// or https:// URL in --check")
+	case c.host != "" && (c.hostName() == "" || strings.Contains(c.host, "/")):
+		return cli.Usagef("--check-host must be a host name, such as shop.example.com")
 	case c.caFile != "" && c.skipVerify:
 		return cli.Usagef("give either --check-ca-file or --check-skip-verify")
 	case (c.caFile != "" || c.skipVerify) && !strings.HasPrefix(c.scheme(), "http"): // http may redirect to https
@@ -102,6 +110,12 @@ func (c *healthCheck) scheme() string {
 	return ""
 }
 
+// hostName returns host without its port.
+func (c *healthCheck) hostName() string {
+	name, _ := service.SplitAddress(c.host)
+	return name
+}
+
 // health is what the checks of an instance have shown. It outlasts a reload.
 type health struct {
 	listed   bool
@@ -110,6 +124,15 @@ type health struct {
 
 // repeat runs the check until ctx ends, logs each change of its state, and sends whether the instance is down.
 func (c *healthCheck) repeat(ctx context.Context, app *cli.App, address string, h *health, results chan<- *recipe.DownError) {
+	send := func(result *recipe.DownError) {
+		select {
+		case results <- result:
+		case <-ctx.Done():
+		}
+	}
+	if h.listed { // its key must not expire during a slow first check
+		send(nil)
+	}
 	loggedFailure := false
 	for again := true; again; again = ctxtime.Sleep(ctx, c.interval) {
 		output, err := c.probe(ctx)
@@ -132,10 +155,7 @@ func (c *healthCheck) repeat(ctx context.Context, app *cli.App, address string, 
 			*h, loggedFailure = health{}, true
 			failure = c.failure(err, output)
 		}
-		select {
-		case results <- failure:
-		case <-ctx.Done():
-		}
+		send(failure)
 	}
 }
 
@@ -164,6 +184,9 @@ func reasonOf(err error) string {
 	}
 	if _, ok := errors.AsType[*net.DNSError](err); ok {
 		return "name not resolved"
+	}
+	if _, ok := errors.AsType[x509.HostnameError](err); ok {
+		return "certificate is for another name"
 	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return "certificate not trusted"
@@ -216,6 +239,9 @@ func (c *healthCheck) probeHTTP(ctx context.Context) (output string, err error) 
 	}
 	config := &tls.Config{RootCAs: c.roots, InsecureSkipVerify: c.skipVerify} //nolint:gosec // the user asks for it by name
 	transport := &http.Transport{DisableKeepAlives: true, TLSClientConfig: config}
+	if c.host != "" {
+		transport.DialContext = c.rename(req)
+	}
 	resp, err := (&http.Client{Timeout: c.timeout, Transport: transport}).Do(req)
 	if err != nil {
 		return "", err
@@ -230,6 +256,20 @@ func (c *healthCheck) probeHTTP(ctx context.Context) (output string, err error) 
 		output = strings.ReplaceAll(output, "?"+query, "")
 	}
 	return service.LastOutput(output), statusError(resp.StatusCode)
+}
+
+// rename addresses req to c.host, and returns a dialer that takes this name for the URL's own host. So a redirect to
+// the name stays on the instance, and one to another host is verified with that host's name.
+func (c *healthCheck) rename(req *http.Request) func(ctx context.Context, network, address string) (net.Conn, error) {
+	name, instance := c.hostName(), req.URL.Hostname()
+	req.Host = c.host
+	req.URL.Host = strings.TrimSuffix(net.JoinHostPort(name, req.URL.Port()), ":")
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		if host, port, _ := net.SplitHostPort(address); strings.EqualFold(host, name) {
+			address = net.JoinHostPort(instance, port)
+		}
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}
 }
 
 // redactURL removes the parts of a URL that may have a token from the error of a request.

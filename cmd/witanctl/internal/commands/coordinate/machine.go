@@ -5,21 +5,27 @@ import (
 	"errors"
 	"os"
 	"os/signal"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/service"
+	"github.com/witan-kv/witan/internal/service/servicelist"
+	"github.com/witan-kv/witan/internal/util/ctxtime"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/recipe"
 )
 
-const machineHelp = `With --config, register all instances in a YAML, JSON or .toml file, and check each
-of them independently. Each needs a name and an address. The other fields are
-weight, tags, meta, ttl, check, and the flags that begin with --check-, written with
-underscores:
+const machineHelp = `With --config, register all instances in a YAML, JSON or .toml file, or in the
+*.yaml, *.yml, *.json and *.toml files of a directory, and check each of them
+independently. Each needs a name and an address. An address such as ":8080" takes
+its host from --advertise-host. The other fields are weight, tags, meta, ttl, check,
+and the flags that begin with --check-, written with underscores:
 
   services:
     - name: web
@@ -28,16 +34,22 @@ underscores:
       check_failures: 3
 
 On SIGHUP, register applies the changes in the file, and the other instances stay
-listed. An invalid file changes nothing. Use --validate to test the file first.`
+listed. An invalid file changes nothing. Use --validate to test the file first.
+To restart register without unlisting anything, kill it with SIGKILL and start it
+again within the TTL. It then applies the changes too, by comparing the file with
+its state in $XDG_STATE_HOME/witanctl or ~/.local/state/witanctl.`
 
 // machine is one run of register --config.
 type machine struct {
 	app      *cli.App
 	file     string
 	validate bool
+	host     advertiseHost
 
-	client  *client.Client
-	running map[instanceKey]*runningInstance
+	stateFile string        // "" if there is no place for it
+	applied   chan struct{} // says that an appliedWeight has changed
+	client    *client.Client
+	running   map[instanceKey]*runningInstance
 }
 
 // runningInstance is a goroutine that keeps an instance registered.
@@ -46,13 +58,17 @@ type runningInstance struct {
 	instance *instance // belongs to the goroutine until done is closed
 	cancel   context.CancelCauseFunc
 	done     chan struct{}
+
+	// appliedWeight is the weight in the file that the cluster has last been told. It lags while a change is pending.
+	appliedWeight atomic.Int64
 }
 
 // bind adds the form with --config to register. It comes last, because that form handles SIGHUP itself.
-func (m *machine) bind(cmd *cobra.Command) {
+func (m *machine) bind(cmd *cobra.Command, host *advertiseHost) {
 	var ofOneInstance []*pflag.Flag
 	cmd.Flags().VisitAll(func(f *pflag.Flag) { ofOneInstance = append(ofOneInstance, f) })
-	cmd.Flags().StringVar(&m.file, "config", "", "YAML, JSON or TOML `file` with a list of instances")
+	host.bind(cmd)
+	cmd.Flags().StringVar(&m.file, "config", "", "`path` of a YAML, JSON or TOML file with a list of instances, or of a directory of such files")
 	cmd.Flags().BoolVar(&m.validate, "validate", false, "only check the file of --config, without connecting")
 	checkArgs, registerOne := cmd.Args, cmd.RunE
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
@@ -75,6 +91,10 @@ func (m *machine) bind(cmd *cobra.Command) {
 		if m.file == "" {
 			return registerOne(cmd, args)
 		}
+		if err := host.resolve(); err != nil {
+			return err
+		}
+		m.host = *host
 		return m.run(cmd.Context())
 	}
 }
@@ -83,36 +103,50 @@ func (m *machine) run(ctx context.Context) error {
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP) // also while it waits for the members
 	defer signal.Stop(hangups)
-	definitions, err := loadDefinitions(m.file)
+	definitions, err := m.load()
 	if err != nil {
 		return err
 	}
 	if m.validate {
 		for _, d := range definitions {
-			m.instance(d).warnOfDNS()
+			if !omitsHost.MatchString(d.address) {
+				m.instance(d).warnOfDNS()
+			}
 		}
 		return m.app.Result(map[string]int{"instances": len(definitions)}, "%s is valid: %s", m.file, cli.Count(len(definitions), "instance"))
 	}
 	if err := m.connect(ctx, definitions); err != nil {
 		return cli.UnlessInterrupted(ctx, err)
 	}
-	m.running = map[instanceKey]*runningInstance{}
-	m.apply(ctx, definitions)
+	m.applied = make(chan struct{}, 1)
+	m.resume(ctx, definitions)
 	for {
 		select {
 		case <-hangups:
-			if definitions, err := loadDefinitions(m.file); err != nil {
+			if definitions, err := m.load(); err != nil {
 				m.app.Warnf("The services stay as they are: %v", err)
 			} else {
 				m.apply(ctx, definitions)
 			}
+		case <-m.applied:
+			m.saveState(false)
 		case <-ctx.Done():
 			for _, r := range m.running {
 				<-r.done
 			}
+			m.saveState(true)
 			return nil
 		}
 	}
+}
+
+// load reads --config. A file for many machines is validated where no host is known.
+func (m *machine) load() ([]definition, error) {
+	definitions, err := loadDefinitions(m.file, m.host)
+	if err != nil || m.validate {
+		return definitions, err
+	}
+	return definitions, requireHosts(definitions)
 }
 
 // connect fails for a wrong password or certificate. A missing permission concerns only its own instance.
@@ -127,6 +161,36 @@ func (m *machine) connect(ctx context.Context, definitions []definition) (err er
 	return err
 }
 
+// resume starts the instances of the file, and applies what has changed in it since the last run.
+func (m *machine) resume(ctx context.Context, definitions []definition) {
+	state := m.loadState()
+	last := map[instanceKey]int{}
+	for _, e := range state.Instances {
+		last[instanceKey{e.Dir, e.Address}] = e.Weight
+	}
+	m.running = map[instanceKey]*runningInstance{}
+	for _, d := range definitions {
+		weight, known := last[d.instanceKey]
+		delete(last, d.instanceKey)
+		if !known {
+			weight = *d.attributes.Weight
+		}
+		adopt := func(ctx context.Context, r *runningInstance) { r.adopt(ctx, known && !state.Stopped) }
+		m.running[d.instanceKey] = m.start(ctx, d, weight, adopt)
+	}
+	if state.Stopped { // the addresses may be another machine's by now
+		clear(last)
+	}
+	for key := range last {
+		err := recipe.Registry{Client: m.client, Dir: key.dir}.Deregister(ctx, key.address)
+		if err != nil && ctx.Err() == nil {
+			m.app.Warnf("%s has left the file, but stays in %s until it expires: %s", cli.Printable(key.address), cli.Printable(key.dir), cli.Message(err))
+		}
+	}
+	m.saveState(false)
+	m.app.Warnf("Applied %s: %d added, 0 changed, %d removed.", m.file, len(definitions), len(last))
+}
+
 // apply makes the running instances those of the file.
 func (m *machine) apply(ctx context.Context, definitions []definition) {
 	previous := m.running
@@ -138,12 +202,13 @@ func (m *machine) apply(ctx context.Context, definitions []definition) {
 		switch {
 		case old == nil:
 			added++
-			m.running[d.instanceKey] = m.start(ctx, d, nil)
+			m.running[d.instanceKey] = m.start(ctx, d, *d.attributes.Weight, func(context.Context, *runningInstance) {})
 		case old.equal(d):
 			m.running[d.instanceKey] = old
 		default:
 			changed++
-			m.running[d.instanceKey] = m.start(ctx, d, old)
+			takeOver := func(_ context.Context, r *runningInstance) { r.takeOver(old) }
+			m.running[d.instanceKey] = m.start(ctx, d, int(old.appliedWeight.Load()), takeOver)
 		}
 	}
 	for _, removed := range previous {
@@ -152,43 +217,84 @@ func (m *machine) apply(ctx context.Context, definitions []definition) {
 	for _, removed := range previous {
 		<-removed.done // the next reload may add it again
 	}
+	m.saveState(false)
 	m.app.Warnf("Applied %s: %d added, %d changed, %d removed.", m.file, added, changed, len(previous))
 }
 
-// start runs an instance, after the one that it replaces, if any, has ended.
-func (m *machine) start(ctx context.Context, d definition, replaced *runningInstance) *runningInstance {
+// start runs an instance. prepare takes over from its predecessor, whose file had lastWeight.
+func (m *machine) start(ctx context.Context, d definition, lastWeight int, prepare func(context.Context, *runningInstance)) *runningInstance {
 	ctx, cancel := context.WithCancelCause(ctx)
 	in := m.instance(d)
 	r := &runningInstance{definition: d, instance: in, cancel: cancel, done: make(chan struct{})}
+	r.appliedWeight.Store(int64(lastWeight))
 	in.warnOfDNS()
 	go func() {
 		defer close(r.done)
-		if replaced != nil {
-			r.takeOver(ctx, replaced)
+		prepare(ctx, r)
+		var beside sync.WaitGroup
+		defer beside.Wait()
+		beside.Go(func() { in.warnOfGuests(ctx) })
+		if r.hasNewWeight() && !m.applyWeight(ctx, r) {
+			beside.Go(func() {
+				for ctxtime.Sleep(ctx, cli.RefusalInterval) {
+					if m.applyWeight(ctx, r) {
+						return
+					}
+				}
+			})
 		}
-		var warning sync.WaitGroup
-		defer warning.Wait()
-		warning.Go(func() { in.warnOfGuests(ctx) })
 		in.persist(ctx)
 	}()
 	return r
 }
 
+func (r *runningInstance) hasNewWeight() bool {
+	return r.appliedWeight.Load() != int64(*r.attributes.Weight)
+}
+
+// applyWeight sets the file's weight, because a registration cannot replace a weight of 0, or one that a drain holds
+// back. It returns false if it must be repeated, as for an instance that has yet to register.
+func (m *machine) applyWeight(ctx context.Context, r *runningInstance) (done bool) {
+	weight := *r.attributes.Weight
+	err := r.instance.registry.SetWeight(ctx, r.address, weight)
+	if errors.Is(err, recipe.ErrNotListed) || ctx.Err() != nil {
+		return false
+	}
+	if err != nil {
+		m.app.Warnf("%s may keep its old weight: %s", r.label, cli.Message(err))
+		return true
+	}
+	r.appliedWeight.Store(int64(weight))
+	select {
+	case m.applied <- struct{}{}:
+	default:
+	}
+	return true
+}
+
 // takeOver ends the goroutine of an earlier definition, which leaves the instance as it is. A weight that was set by
 // hand stays, unless the file has a new one.
-func (r *runningInstance) takeOver(ctx context.Context, replaced *runningInstance) {
+func (r *runningInstance) takeOver(replaced *runningInstance) {
 	replaced.cancel(recipe.ErrHandedOver)
 	<-replaced.done
-	in, weight := r.instance, *r.attributes.Weight
-	in.health = replaced.instance.health
-	if weight == *replaced.attributes.Weight {
-		in.attributes.Weight = replaced.instance.attributes.Weight
+	r.instance.health = replaced.instance.health
+	r.appliedWeight.Store(replaced.appliedWeight.Load())
+	if !r.hasNewWeight() && *r.attributes.Weight == *replaced.attributes.Weight {
+		r.instance.attributes.Weight = replaced.instance.attributes.Weight
+	}
+}
+
+// adopt is takeOver for an instance that a killed run has left listed. isOwn says that the state has the instance.
+func (r *runningInstance) adopt(ctx context.Context, isOwn bool) {
+	listed, _ := r.instance.registry.Instances(ctx) // without the permission, it starts like a new instance
+	i := slices.IndexFunc(listed, func(in recipe.Instance) bool { return in.Address == r.address && in.API != service.V3 })
+	if i < 0 {
 		return
 	}
-	// A registration could not raise a weight of 0, or tell it to the drain of the host.
-	err := in.registry.SetWeight(ctx, in.address, weight)
-	if err != nil && !errors.Is(err, recipe.ErrNotListed) && ctx.Err() == nil {
-		in.app.Warnf("%s may keep its old weight: %s", in.label, cli.Message(err))
+	r.instance.health.listed = true
+	_, membersRememberDrain := servicelist.NameOf(r.dir)
+	if weight := listed[i].Weight; isOwn && !r.hasNewWeight() && (weight > 0 || !membersRememberDrain) {
+		r.instance.attributes.Weight = &weight
 	}
 }
 

@@ -67,8 +67,9 @@ func (f *attributeFlags) attributes(address string) (recipe.Attributes, error) {
 func registerCommand(app *cli.App) *cobra.Command {
 	in, ttl := &instance{app: app}, cli.TTL{Duration: recipe.DefaultTTL}
 	var given attributeFlags
+	var host advertiseHost
 	cmd := &cobra.Command{
-		Use:   "register {NAME ADDRESS [-- COMMAND [ARG...]] | --config FILE}",
+		Use:   "register {NAME ADDRESS [-- COMMAND [ARG...]] | --config PATH}",
 		Short: "Register an instance of a service while it runs",
 		Long: `Register ADDRESS in the v2 directory /services/NAME while the command runs, or
 until interrupted. With --check, the address is listed only while the health check
@@ -81,9 +82,10 @@ signal only to witanctl (KillMode=mixed in systemd), because otherwise the comma
 receives it without that delay.
 
 A weight that you set with "witanctl weight" applies until register exits. Weight 0
-also outlasts a crash. If the instance's name or address cannot be represented in
-DNS, register warns on standard error and continues. See docs/services.md for the
-format of the key and how to look up services.
+also outlasts a crash, and any weight outlasts a restart while the host is drained.
+If the instance's name or address cannot be represented in DNS, register warns on
+standard error and continues. See docs/services.md for the format of the key and
+how to look up services.
 
 If no member can be reached, register waits for one before it starts the command.
 From then on, no error of witan's stops the command.
@@ -95,9 +97,11 @@ From then on, no error of witan's stops the command.
   witanctl register --config /etc/witan/services.yaml`,
 		Args: nameAnd(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := cmp.Or(in.check.validate(), in.check.loadRoots()); err != nil {
+			if err := cmp.Or(host.resolve(), in.check.validate(), in.check.loadRoots()); err != nil {
 				return err
 			}
+			address := host.complete(args[1])
+			host.completeCheck(&in.check)
 			if in.stopDelay < 0 {
 				return cli.Usagef("--stop-delay must not be negative")
 			}
@@ -105,14 +109,14 @@ From then on, no error of witan's stops the command.
 				return cli.Usagef("--stop-delay needs a command after --")
 			}
 			var err error
-			if in.attributes, err = given.attributes(args[1]); err != nil {
+			if in.attributes, err = given.attributes(address); err != nil {
 				return cli.Usagef("%v", err)
 			}
 			c, err := app.PatientClient(cmd.Context())
 			if err != nil {
 				return cli.UnlessInterrupted(cmd.Context(), err)
 			}
-			in.registry, in.address, in.label = newRegistry(c, args[0]), args[1], args[1]
+			in.registry, in.address, in.label = newRegistry(c, args[0]), address, address
 			in.registry.TTL = ttl.Duration
 			in.warnOfDNS()
 			go in.warnOfGuests(cmd.Context()) // a cluster that is down must not hold up the command
@@ -124,7 +128,7 @@ From then on, no error of witan's stops the command.
 	cmd.Flags().Var(&ttl, "ttl", "time after which the registration of a dead instance expires")
 	in.check.bind(cmd)
 	cmd.Flags().DurationVar(&in.stopDelay, "stop-delay", 0, "time between removing the address and stopping the command")
-	(&machine{app: app}).bind(cmd)
+	(&machine{app: app}).bind(cmd, &host)
 	return cmd
 }
 

@@ -27,8 +27,8 @@ instance: it stays registered, but receives no new requests. A running
 instead of ADDRESS.
 
 Weight 0 lasts until you change it or the instance deregisters cleanly. An instance
-that is down gets the weight when it returns, and one on a drained host when you
-run "witanctl undrain".
+that is down gets the weight when it returns. One on a drained host gets it when
+you run "witanctl undrain", even if it has restarted since.
 
 This command does not change instances registered through the v3 API, because
 their values belong to the programs that registered them.`,
