@@ -49,6 +49,7 @@ func TestLongResolvers(t *testing.T) {
 		run(t, "mkdir", "/run/upper", "/run/work")
 		needPrivilege(t, "overlayfs", "mount", "-t", "overlay", "-o", "lowerdir=/etc,upperdir=/run/upper,workdir=/run/work", "overlay", "/etc")
 		run(t, "sh", "-ec", `ip link add eth0 index 7 type veth peer eth1; ip link set eth0 up; ip link set eth1 up
+			ip address add 10.0.0.1/32 dev lo; ip address add 10.0.0.2/32 dev lo # members that are down
 			ip address add 10.0.0.4/16 dev eth0; echo 'hosts: files dns' >/etc/nsswitch.conf`)
 		serveOtherNames(t, "10.0.0.4:53")
 		launch.ForTest(t, exec.Command(dir+"/witan", "--data-dir", "/run/witan", "--listen-dns", "127.0.0.1:8600",
