@@ -43,7 +43,7 @@ func (c *healthCheck) validateTarget() error {
 
 // checkPort accepts what a dial accepts, which includes names such as "ssh".
 func checkPort(field, port string) error {
-	if n, err := net.LookupPort("tcp", port); err != nil || n == 0 { //nolint:noctx // it reads only /etc/services
+	if n, err := net.LookupPort("tcp", port); err != nil || n == 0 {
 		return errors.New(field + " must have a port from 1 to 65535")
 	}
 	return nil

@@ -140,7 +140,7 @@ func loadDefinitions(config string, host advertiseHost) ([]definition, error) {
 // configFiles returns config, or the files in it if it is a directory. It skips hidden files, which editors leave.
 func configFiles(config string) (files []string, _ error) {
 	if info, err := os.Stat(config); err != nil || !info.IsDir() {
-		return []string{config}, nil //nolint:nilerr // reading the file reports it
+		return []string{config}, nil // reading the file reports it
 	}
 	entries, err := os.ReadDir(config)
 	for _, e := range entries {
