@@ -63,7 +63,8 @@ function loadCertificates({ caFile, certFile, keyFile }) {
       throw new Error("the CA file has no certificate in PEM format");
     }
     tls.createSecureContext({ ca, cert, key }); // it fails now, and not at the first request
-    return { ca, cert, key };
+    // As in witanctl, a named file may hold an issuing CA without its root.
+    return { ca, cert, key, allowPartialTrustChain: ca !== undefined };
   } catch (error) {
     const files = [caFile, certFile, keyFile].filter(Boolean).join(", ");
     throw new CertificateError(`the certificates in ${files} cannot be loaded: ${error}`, { cause: error });

@@ -17,7 +17,7 @@ const MAX_IDLE_CONNECTIONS = 16;
 // If a name has several addresses, Node gives each but the last at least this time to connect.
 const ADDRESS_TIMEOUT = 250;
 
-/** @typedef {{ca?: string, cert?: string, key?: string}} Certificates */
+/** @typedef {{ca?: string, cert?: string, key?: string, allowPartialTrustChain: boolean}} Certificates */
 /** @typedef {{method: string, target: string, headers: Record<string, string>, body?: Uint8Array}} Outgoing */
 
 /**

@@ -43,6 +43,8 @@ def tls_context(ca_file: Path | None, cert_file: Path | None, key_file: Path | N
         return None
     try:
         context = ssl.create_default_context(cafile=os.fspath(ca_file) if ca_file else None)
+        if ca_file:  # a CA from a plain "openssl req -x509" has no key usage, and witanctl trusts it
+            context.verify_flags &= ~ssl.VERIFY_X509_STRICT
         if cert_file:
             context.load_cert_chain(cert_file, key_file)
     except OSError as error:  # its text names no file
