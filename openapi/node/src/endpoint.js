@@ -229,7 +229,8 @@ export class Endpoint {
     const message = `${this.url}: ${failure.message.trim() || failure.code}`;
     const isUntrusted = socket !== null && Boolean(Reflect.get(socket, "authorizationError"));
     // With TLS 1.3, the server's alert about the client's certificate arrives only after the request.
-    const isRejected = /alert (\w+ )?certificate|alert unknown ca/.test(failure.message);
+    // TLS 1.2 has no alert for a missing certificate, so a server sends "handshake failure".
+    const isRejected = /alert (\w+ )?certificate|alert unknown ca|alert handshake failure/.test(failure.message);
     // An error of the HTTP parser carries the peer's bytes, and a peer that echoes has sent our password back.
     const details = "rawPacket" in failure ? {} : { cause: failure };
     // Before TLS 1.3, a proxy can pass a write on, and then reject the certificate in a second handshake.

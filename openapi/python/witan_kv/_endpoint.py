@@ -185,9 +185,13 @@ class Endpoint:
 
 
 def is_about_certificate(failure: Exception) -> bool:
-    """With TLS 1.3, the server's alert about the client's certificate arrives only after the request."""
+    """With TLS 1.3, the server's alert about the client's certificate arrives only after the request.
+
+    TLS 1.2 has no alert for a missing certificate, so a server sends handshake_failure. The other cause of that alert,
+    no common cipher, is no outage either.
+    """
     reason = str(getattr(failure, "reason", ""))
-    return isinstance(failure, ssl.SSLError) and ("CERTIFICATE" in reason or "UNKNOWN_CA" in reason)
+    return isinstance(failure, ssl.SSLError) and any(part in reason for part in ("CERTIFICATE", "UNKNOWN_CA", "ALERT_HANDSHAKE_FAILURE"))
 
 
 def read_response(reply: http.client.HTTPResponse) -> bytes:

@@ -53,3 +53,29 @@ func TestE2ECAFiles(t *testing.T) {
 		}
 	})
 }
+
+// A client that the member rejects must not start as if there were an outage.
+func TestE2ERejectedClientCertificate(t *testing.T) {
+	t.Parallel()
+	for _, version := range []string{"TLS1.2", "TLS1.3"} {
+		t.Run(version, func(t *testing.T) {
+			s := newOpenSSLSite(t, "--tls-max-version", version, "--client-cert-auth", "--trusted-ca-file", "issuing.crt")
+			identity := func(name string) args {
+				return args{"cert_file": filepath.Join(s.dir, name+".crt"), "key_file": filepath.Join(s.dir, name+".key")}
+			}
+			anonymous := args{"endpoints": s.urls, "ca_file": filepath.Join(s.dir, "root.crt")}
+			eachLanguage(t, func(t *testing.T, l drivers.Language) {
+				p := startProgram(t, l)
+				cached := args{"key": "/app", "cache": filepath.Join(t.TempDir(), "cache")}
+				p.do("open", merged(anonymous, identity("client"))).ok()
+				p.doOnceConnected("set", args{"key": "/app/color", "value": "blue"}, "")
+				p.do("settings", cached).ok()
+				for _, options := range []args{merged(anonymous, identity("foreign")), anonymous} {
+					p.do("open", options).ok()
+					p.do("settings", cached).fails("Certificate")
+					p.do("register", args{"name": "web", "address": "a:1"}).fails("Certificate")
+				}
+			})
+		})
+	}
+}

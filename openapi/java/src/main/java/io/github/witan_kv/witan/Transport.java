@@ -216,7 +216,9 @@ final class Transport {
             }
             String text = String.valueOf(cause.getMessage());
             // With TLS 1.3, the server's alert about the client's certificate arrives only after the request.
-            boolean isRejected = cause instanceof SSLException && text.matches(".*alert: (\\w*certificate\\w*|unknown_ca).*");
+            // The JDK withholds a certificate from a CA that the server does not ask for. TLS 1.2 has no alert for a
+            // missing certificate, so the server then sends handshake_failure.
+            boolean isRejected = cause instanceof SSLException && text.matches(".*alert: (\\w*certificate\\w*|unknown_ca|handshake_failure).*");
             if (isRejected || cause instanceof java.security.cert.CertificateException) {
                 return new CertificateException(endpoint + ": " + text, failure);
             }
