@@ -205,11 +205,12 @@ export class Client {
 
   /**
    * Lists an address as an instance of a service, and renews it until you close the registration or the client.
+   * During an outage, it reports that once, and registers in the background.
    * @param {string} service
    * @param {string} address
    * @param {CallOptions & {weight?: number, tags?: readonly string[], meta?: Record<string, string>, ttlMs?: number}} [options]
-   * @throws {OutcomeUnknownError} If the instance may be listed until its TTL expires.
-   * @throws {InvalidNameError | UnavailableError | AuthError | CertificateError | ClosedError}
+   * @throws {OutcomeUnknownError} If the call was cancelled, and the instance may be listed until its TTL expires.
+   * @throws {InvalidNameError | AuthError | CertificateError | ClosedError}
    */
   async register(service, address, options = {}) {
     const { weight = 1, tags = NO_TAGS, meta = {}, ttlMs = DEFAULT_TTL, signal } = checkOptions(options, "weight", "tags", "meta", "ttlMs", "signal");
@@ -218,9 +219,10 @@ export class Client {
 
   /**
    * Follows the instances that have all the tags. Calls with the same name and tags share one follower.
+   * It also resolves during an outage, which a lookup then throws until the first list arrives.
    * @param {string} name
    * @param {CallOptions & {tags?: readonly string[]}} [options] The signal ends only the first read.
-   * @throws {InvalidNameError | UnavailableError | AuthError | CertificateError | ClosedError}
+   * @throws {InvalidNameError | AuthError | CertificateError | ClosedError}
    */
   async service(name, options = {}) {
     const { tags = NO_TAGS, signal } = checkOptions(options, "tags", "signal");
@@ -232,7 +234,7 @@ export class Client {
       return service;
     }
     const roster = new Roster(session, name, tags);
-    await session.run(signal, (scope) => roster.read(scope));
+    await session.run(signal, (scope) => roster.start(scope));
     service = this.#services.get(identity); // another call may have been faster
     if (!service) {
       service = new Service(roster);

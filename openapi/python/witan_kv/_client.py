@@ -230,8 +230,9 @@ class Client:
     ) -> Registration:
         """Lists an address as an instance of a service, until you close the registration or the client.
 
-        Register each address from one process only, because closing any registration removes the address. It raises
-        InvalidNameError and the errors of a write (see Client).
+        Register each address from one process only, because closing any registration removes the address. During an
+        outage, it reports that once, and registers in the background. It raises InvalidNameError and the other errors
+        of a write (see Client).
         """
         fields = {"address": address, "weight": weight, "tags": tags_of(tags), "meta": dict(meta or {})}
         return Registration(self._session, service, fields, ttl)
@@ -239,7 +240,8 @@ class Client:
     def service(self, name: str, *, tags: Sequence[str] = ()) -> Service:
         """Follows the instances that have all the tags. Calls with the same arguments share one follower.
 
-        It raises InvalidNameError and the errors of a read (see Client).
+        It also returns during an outage, which a lookup then raises until the first list arrives. It raises
+        InvalidNameError and the other errors of a read (see Client).
         """
         self._session.check_process()
         self._session.scope.check()

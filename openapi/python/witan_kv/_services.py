@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
+import contextlib
+import copy
 import json
 import random
 import threading
 from dataclasses import dataclass
 from typing import Any, Mapping, Sequence
 
-from ._errors import NotFoundError, WitanError
+from ._errors import NotFoundError, OutcomeUnknownError, UnavailableError, WitanError
 from ._grant import RENEW_AFTER, RENEWAL_TIMEOUT
 from ._poll import MAX_STALE, Poller
 from ._scope import Scope, backoff
 from ._session import Request, Session
 from ._wire import duration, name_path
+
+OUTAGE = (UnavailableError, OutcomeUnknownError)
 
 
 @dataclass(frozen=True)
@@ -37,23 +41,29 @@ class Service:
         self._path = "/v2/services/" + name_path(name)
         self._query = {"tag": tags, "quorum": True}
         self._poller = Poller(session, f"/services/{name}/")
-        self._instances: tuple[Instance, ...] = ()
+        self._instances: tuple[Instance, ...] | None = None
+        self._failure = WitanError("")  # why there is no list yet
         self._view = ""
-        self._read()
+        with contextlib.suppress(UnavailableError):
+            self._step()
 
     @property
     def instances(self) -> Sequence[Instance]:
         """All instances, including those that are draining, which have the weight 0.
 
-        It raises ClosedError after a fork.
+        Until the first list arrives, it raises the error of the last request, such as UnavailableError. It raises
+        ClosedError after a fork.
         """
         self._poller.session.check_process()
+        if self._instances is None:
+            failure = self._failure
+            raise copy.copy(failure) from failure.__cause__  # threads must not share a traceback
         return self._instances
 
     def pick(self) -> Instance:
         """Returns a random instance, in proportion to the weights. It sends no request.
 
-        It raises NotFoundError if no instance accepts traffic, and ClosedError after a fork.
+        It raises NotFoundError if no instance accepts traffic, and the errors of instances.
         """
         serving = [instance for instance in self.instances if instance.weight > 0]
         if not serving:
@@ -61,7 +71,14 @@ class Service:
         return random.choices(serving, [instance.weight for instance in serving])[0]
 
     def _follow(self) -> None:
-        self._poller.follow(self._read)
+        self._poller.follow(self._step)
+
+    def _step(self) -> None:
+        try:
+            self._read()
+        except WitanError as error:
+            self._failure = error
+            raise
 
     def _read(self) -> None:
         query: dict[str, Any] = dict(self._query)
@@ -86,11 +103,19 @@ class Registration:
         )
         self._closing = threading.Lock()  # the first call of close takes it for good
         self._renewing = threading.Lock()
-        warning = session.send(self._request).json().get("warning")
+        self._is_pending = False  # an outage has kept the cluster from confirming the first request
+        try:
+            notice = warning_of(session.send(self._request).json())
+        except OUTAGE as outage:
+            if session.scope.cancelled:
+                raise
+            self._is_pending = True
+            notice = UnavailableError(f"cannot register {service} yet, and will keep trying: {outage}")
+            notice.__cause__ = outage
         self._scope = Scope()
         session.hold(self.close, self._keep_alive, self._scope)
-        if warning:
-            session.report(WitanError(warning))
+        if notice:
+            session.report(notice)
 
     def close(self) -> None:
         """Removes the instance. It raises no error: a failure is reported, and the instance then expires."""
@@ -111,15 +136,24 @@ class Registration:
     def _keep_alive(self) -> None:
         interval = RENEW_AFTER * self._ttl
         timeout = min(RENEWAL_TIMEOUT * self._ttl, self._session.timeout)
-        failures = 0
+        failures = 1 if self._is_pending else 0
         while True:
             self._scope.sleep(min(backoff(failures), interval) if failures else interval)
             try:  # close waits for a renewal instead of cancelling it, because it could arrive after the DELETE
                 with self._renewing:
                     self._scope.check()
-                    self._session.send(self._request, Scope(), timeout).json()
+                    warning = warning_of(self._session.send(self._request, Scope(), timeout).json())
+                if self._is_pending and warning:
+                    self._session.report(warning)
+                self._is_pending = False
                 failures = 0
             except WitanError as error:
                 self._scope.check()
-                self._session.report(error)
+                is_known = self._is_pending and isinstance(error, OUTAGE)
+                if not is_known:
+                    self._session.report(error)
                 failures += 1
+
+
+def warning_of(fields: Mapping[str, Any]) -> WitanError | None:
+    return WitanError(fields["warning"]) if fields.get("warning") else None

@@ -68,9 +68,13 @@ func TestOutageAtStart(t *testing.T) {
 		shop := s.start(t, "probe", cache, imports, "--witan.discovery.register=true", "--spring.main.lazy-initialization=true")
 		shop.want(t, "/color", "red")
 		shop.want(t, "/property?name=db.host", "db1")
-		shop.awaitLog(t, "Cannot register shop in witan")
+		shop.awaitLog(t, "cannot register shop yet")
+		if strings.Contains(shop.Log(), "Registered shop") {
+			t.Error("the log claims a registration during the outage")
+		}
 
 		s.restartAll(t)
+		shop.awaitLog(t, "Registered shop in witan as "+shop.address)
 		s.awaitInstances(t, "shop", shop.address)
 		s.set(t, shopFile, "shop.color: green\n")
 		s.set(t, optionalFile, "late: true\n")

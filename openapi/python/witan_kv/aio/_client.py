@@ -155,7 +155,10 @@ class Client:
         meta: Mapping[str, str] | None = None,
         ttl: float = 15,
     ) -> Opening[Registration]:
-        """Lists an address as an instance of a service. It raises InvalidNameError and the errors of a write."""
+        """Lists an address as an instance of a service, or after an outage as soon as it can.
+
+        It raises InvalidNameError and the errors of a write, except those of an outage.
+        """
         def register() -> _services.Registration:
             return self._client.register(service, address, weight=weight, tags=tags, meta=meta, ttl=ttl)
 
@@ -165,7 +168,10 @@ class Client:
         return Opening(open_registration())
 
     async def service(self, name: str, *, tags: Sequence[str] = ()) -> Service:
-        """Follows a service, whose pick is not awaited. It raises InvalidNameError and the errors of a read."""
+        """Follows a service, whose pick is not awaited.
+
+        It raises InvalidNameError and the errors of a read, but leaves an outage for pick to raise.
+        """
         return await self._bridge.request(lambda: self._client.service(name, tags=tags))
 
     def lock(

@@ -88,6 +88,7 @@ public final class Driver {
             case "settings" -> settings();
             case "setting" -> setting(held("of", Settings.class));
             case "register" -> nothing(this::register);
+            case "service" -> nothing(() -> client.service(text("name")));
             case "deregister", "release" -> nothing(held("of", AutoCloseable.class)::close);
             case "mark_down" -> nothing(() -> held("of", Registration.class).markDown(text("reason")));
             case "pick" -> pick();

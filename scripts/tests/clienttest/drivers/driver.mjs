@@ -174,6 +174,7 @@ const COMMANDS = {
 
   setting: (c) => held.get(c.of)[GETTERS[c.type]](c.name, c.default ?? undefined),
   register: async (c) => keep(c, await client.register(c.name, c.address, options(c, "weight", "tags", "meta", "ttl"))),
+  service: async (c) => void (await client.service(c.name)),
   deregister: (c) => held.get(c.of).close(),
 
   async pick(c) {

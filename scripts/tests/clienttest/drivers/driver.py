@@ -199,6 +199,10 @@ def limit_threads(c):
     threading.Thread.start = start if c["limited"] else START_THREAD
 
 
+def service(c):
+    client.service(c["name"])
+
+
 def pick(c):
     counts = {}
     for _ in range(c["count"]):
@@ -286,6 +290,7 @@ COMMANDS = {
     "settings": settings,
     "setting": lambda c: getattr(held[c["of"]], "get_" + c["type"])(c["name"], c.get("default")),
     "register": lambda c: keep(c, client.register(c["name"], c["address"], **options(c, "weight", "tags", "meta", "ttl"))),
+    "service": service,
     "deregister": lambda c: held[c["of"]].close(),
     "pick": pick,
     "lock": lambda c: lease(c, client.lock(c["name"], **wait_options(c, "ttl", "value"))),

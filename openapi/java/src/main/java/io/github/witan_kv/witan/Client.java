@@ -216,11 +216,12 @@ public final class Client implements AutoCloseable {
     }
 
     /**
-     * Lists an address as an instance of a service, until the registration or the client is closed.
+     * Lists an address as an instance of a service, until the registration or the client is closed. During an outage,
+     * it reports that once, and registers in the background.
      *
      * @throws InvalidNameException if the name is empty, is . or .., or has a slash
-     * @throws UnavailableException if no endpoint can serve the request
-     * @throws OutcomeUnknownException if the write may have been applied
+     * @throws UnavailableException if no thread can be started for the renewals
+     * @throws OutcomeUnknownException if the call was interrupted, and the instance may be listed until its TTL ends
      * @throws WitanException for the {@linkplain Client errors of any request}
      */
     public Registration register(String service, String address) {
@@ -233,10 +234,11 @@ public final class Client implements AutoCloseable {
     }
 
     /**
-     * Follows the instances that have all the tags. Calls with the same arguments share one follower.
+     * Follows the instances that have all the tags. Calls with the same arguments share one follower. It also
+     * returns during an outage, which a lookup then throws until the first list arrives.
      *
      * @throws InvalidNameException if the name is empty, is . or .., or has a slash
-     * @throws UnavailableException if no endpoint can serve the request
+     * @throws UnavailableException if no thread can be started
      * @throws WitanException for the {@linkplain Client errors of any request}
      */
     public Service service(String name, String... tags) {

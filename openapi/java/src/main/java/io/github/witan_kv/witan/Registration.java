@@ -4,6 +4,7 @@ import com.google.gson.Gson;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 
@@ -20,6 +21,7 @@ public final class Registration implements AutoCloseable {
     private final Object renewing = new Object(); // held during a renewal
     private final AtomicBoolean closed = new AtomicBoolean();
     private final Runnable releaseAtClose = this::close;
+    private volatile boolean isPending;
 
     // Guarded by renewing.
     private Request downReport; // null while the instance is up
@@ -34,7 +36,7 @@ public final class Registration implements AutoCloseable {
                 .with("ttl", Wire.duration(ttl))
                 .withBody(Wire.bytes(new Gson().toJson(fields)))
                 .asRepeatable();
-        String warning = session.send(request).json().text("warning");
+        Optional<WitanException> notice = sendFirst(service);
         session.hold(releaseAtClose);
         try {
             session.spawn(this::keepAlive);
@@ -42,9 +44,31 @@ public final class Registration implements AutoCloseable {
             close();
             throw noThread;
         }
-        if (!warning.isEmpty()) {
-            session.report(new WitanException(warning));
+        notice.ifPresent(session::report);
+    }
+
+    /** Reports whether the registration began during an outage, and the cluster has not confirmed it yet. */
+    public boolean isPending() {
+        return isPending;
+    }
+
+    /** Leaves an outage to the renewals, and returns what there is to report. */
+    private Optional<WitanException> sendFirst(String service) {
+        try {
+            return warningOf(session.send(request).json());
+        } catch (UnavailableException | OutcomeUnknownException outage) {
+            if (session.scope.shouldStop()) {
+                throw outage;
+            }
+            isPending = true;
+            String message = "cannot register " + service + " yet, and will keep trying: " + outage.getMessage();
+            return Optional.of(new UnavailableException(message, outage));
         }
+    }
+
+    private static Optional<WitanException> warningOf(Fields fields) {
+        String warning = fields.text("warning");
+        return warning.isEmpty() ? Optional.empty() : Optional.of(new WitanException(warning));
     }
 
     /**
@@ -90,7 +114,11 @@ public final class Registration implements AutoCloseable {
     private void sendState(Scope within) {
         double timeout = Math.min(Grant.RENEWAL_TIMEOUT * ttl, session.timeout);
         if (downReport == null) {
-            session.send(request, within, timeout, Time.NEVER).json();
+            Fields fields = session.send(request, within, timeout, Time.NEVER).json();
+            if (isPending) {
+                isPending = false;
+                warningOf(fields).ifPresent(session::report);
+            }
             return;
         }
         if (Time.now() < nextReport) {
@@ -125,7 +153,7 @@ public final class Registration implements AutoCloseable {
 
     private void keepAlive() {
         double interval = Grant.RENEW_AFTER * ttl;
-        int failures = 0;
+        int failures = isPending ? 1 : 0;
         while (true) {
             scope.sleep(failures == 0 ? interval : Math.min(Time.backoff(failures), interval));
             try {
@@ -135,7 +163,10 @@ public final class Registration implements AutoCloseable {
                 failures = 0;
             } catch (WitanException e) {
                 scope.check();
-                session.report(e);
+                boolean isOutage = e instanceof UnavailableException || e instanceof OutcomeUnknownException;
+                if (!isPending || !isOutage) { // the constructor has reported that outage
+                    session.report(e);
+                }
                 failures++;
             }
         }

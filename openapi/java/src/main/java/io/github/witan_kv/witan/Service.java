@@ -9,7 +9,8 @@ public final class Service {
     private final String name;
     private final Request request;
     private final Poller poller;
-    private volatile List<Instance> instances;
+    private volatile List<Instance> instances; // null until the first list arrives
+    private volatile RuntimeException failure; // why there is no list yet
     private String view;
 
     Service(Session session, String name, List<String> tags) {
@@ -21,16 +22,23 @@ public final class Service {
         request = filtered;
         poller = new Poller(session, "/services/" + name + "/", new Scope(session.scope));
         try {
-            read();
-            session.spawn(() -> poller.follow(this::read));
+            start();
+            session.spawn(() -> poller.follow(this::step));
         } catch (RuntimeException e) {
             stop();
             throw e;
         }
     }
 
-    /** Returns all instances, including those that are draining. */
+    /**
+     * Returns all instances, including those that are draining.
+     *
+     * @throws UnavailableException until the first list arrives, or whichever other error the last request had
+     */
     public List<Instance> instances() {
+        if (instances == null) {
+            throw failure;
+        }
         return instances;
     }
 
@@ -38,9 +46,10 @@ public final class Service {
      * Returns a random instance, in proportion to the weights. It sends no request.
      *
      * @throws NotFoundException if no instance accepts traffic
+     * @throws UnavailableException as {@link #instances} does
      */
     public Instance pick() {
-        List<Instance> current = instances;
+        List<Instance> current = instances();
         long total = current.stream().mapToLong(Instance::weight).sum();
         long ticket = total > 0 ? ThreadLocalRandom.current().nextLong(total) : 0;
         for (Instance instance : current) {
@@ -54,6 +63,23 @@ public final class Service {
 
     void stop() {
         poller.scope.cancel();
+    }
+
+    private void start() {
+        try {
+            step();
+        } catch (UnavailableException outage) {
+            // The follower tries again, and reports it.
+        }
+    }
+
+    private void step() {
+        try {
+            read();
+        } catch (RuntimeException e) {
+            failure = e;
+            throw e;
+        }
     }
 
     private void read() {

@@ -40,6 +40,7 @@ final class Registrar implements AutoCloseable {
 
     // Only the worker uses these.
     private Registration registration;
+    private String address;
     private boolean isDown;
     private String lastFailure;
 
@@ -92,6 +93,7 @@ final class Registrar implements AutoCloseable {
     }
 
     private void update() {
+        noteConfirmation();
         boolean isWanted = isReady && !isClosing;
         if (registration == null) {
             if (isWanted) {
@@ -114,19 +116,27 @@ final class Registrar implements AutoCloseable {
 
     private void register() {
         try {
-            String address = Addresses.ofThisInstance(discovery, context.getEnvironment());
+            address = Addresses.ofThisInstance(discovery, context.getEnvironment());
             if (address == null) {
                 report("no web server runs. Set witan.discovery.port to register another port");
                 return;
             }
             registration = client.register(service, address);
-            wasRegistered = true;
             lastFailure = null;
-            LOG.info("Registered " + service + " in witan as " + address);
+            noteConfirmation();
         } catch (AuthException e) {
             report(e.getMessage() + ". The user must be able to write /services/" + service + "/*");
         } catch (RuntimeException e) { // it would cancel the retries
             report(e.toString());
+        }
+    }
+
+    /** During an outage, the library returns a registration that it completes later. */
+    private void noteConfirmation() {
+        boolean isConfirmed = registration != null && !registration.isPending();
+        if (isConfirmed && !wasRegistered) {
+            wasRegistered = true;
+            LOG.info("Registered " + service + " in witan as " + address);
         }
     }
 
