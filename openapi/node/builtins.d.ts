@@ -23,6 +23,8 @@ declare module "node:events" {
 
 declare module "node:fs" {
   export function readFileSync(path: string | URL, encoding: "utf8"): string;
+  export function readFileSync(path: string): Uint8Array;
+  export function statSync(path: string): { isFile(): boolean };
   export function writeFileSync(path: string, text: string): void;
 }
 

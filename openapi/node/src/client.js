@@ -28,9 +28,10 @@ import { checkDirectory, checkKey, encodeForm, namePath, quote, toBytes } from "
 /**
  * @typedef {object} ClientOptions
  * @property {string | readonly string[]} [endpoints] Without them, the client reads WITANCTL_ENDPOINTS, and only then
- *   also WITANCTL_USERNAME, WITANCTL_PASSWORD and WITANCTL_CA_FILE.
+ *   also WITANCTL_USERNAME, WITANCTL_PASSWORD_FILE or else WITANCTL_PASSWORD, and WITANCTL_CA_FILE.
  * @property {string} [username]
  * @property {string} [password]
+ * @property {string} [passwordFile] It replaces password, and is read again when a member refuses the password.
  * @property {string} [caFile]
  * @property {string} [certFile]
  * @property {string} [keyFile]
@@ -56,10 +57,11 @@ export class Client {
    * Creates a client. It connects only at its first request.
    * @param {ClientOptions} [options]
    * @throws {CertificateError} If a certificate or a key cannot be loaded.
+   * @throws {AuthError} If the password file cannot be read, or is empty.
    */
   constructor(options = {}) {
     const { timeout = 10000, onError } = checkOptions(
-      options, "endpoints", "username", "password", "caFile", "certFile", "keyFile", "timeout", "onError",
+      options, "endpoints", "username", "password", "passwordFile", "caFile", "certFile", "keyFile", "timeout", "onError",
     );
     this.#session = new Session(configure(options), timeout, onError);
   }

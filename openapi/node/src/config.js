@@ -4,9 +4,9 @@ import fs from "node:fs";
 import process from "node:process";
 import tls from "node:tls";
 
+import { Credentials } from "./credentials.js";
 import { Endpoint } from "./endpoint.js";
 import { CertificateError } from "./errors.js";
-import { toBase64 } from "./wire.js";
 
 /** @typedef {import("./client.js").ClientOptions} ClientOptions */
 
@@ -14,15 +14,18 @@ const DEFAULT_ENDPOINT = "127.0.0.1:2379";
 
 /**
  * @param {ClientOptions} given
- * @returns {{endpoints: Endpoint[], authorization?: string}}
+ * @returns {{endpoints: Endpoint[], credentials: Credentials}}
  */
 export function configure(given) {
-  if (given.password !== undefined && !given.username) {
+  if (given.password !== undefined && given.passwordFile) {
+    throw new TypeError("pass either password or passwordFile");
+  }
+  if ((given.password !== undefined || given.passwordFile) && !given.username) {
     throw new TypeError("a password needs a username");
   }
   // The credentials of the environment must reach only the endpoints of the environment.
   const options = given.endpoints === undefined ? withEnvironment(given) : given;
-  const { endpoints = DEFAULT_ENDPOINT, username, password = "" } = options;
+  const { endpoints = DEFAULT_ENDPOINT } = options;
   const urls = (typeof endpoints === "string" ? endpoints.split(",") : endpoints).map((url) => url.trim()).filter(Boolean);
   if (urls.length === 0) {
     throw new TypeError("the list of endpoints is empty");
@@ -30,7 +33,7 @@ export function configure(given) {
   const certificates = loadCertificates(options);
   return {
     endpoints: urls.map((url) => new Endpoint(url, certificates)),
-    authorization: username ? `Basic ${toBase64(`${username}:${password}`)}` : undefined,
+    credentials: new Credentials(options),
   };
 }
 
@@ -44,7 +47,11 @@ function withEnvironment(given) {
   if (given.username === undefined && !given.certFile) {
     const [username, ...password] = (env.WITANCTL_USERNAME ?? "").split(":");
     options.username = username;
-    options.password = password.join(":") || env.WITANCTL_PASSWORD;
+    options.password = password.join(":");
+    if (username && !options.password) {
+      options.passwordFile = env.WITANCTL_PASSWORD_FILE;
+      options.password = env.WITANCTL_PASSWORD;
+    }
   }
   return options;
 }

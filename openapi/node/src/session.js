@@ -32,7 +32,7 @@ export class Session {
   /** The scope of everything but the releases, which must outlast it. */
   scope = new Scope();
   #endpoints;
-  #authorization;
+  #credentials;
   #onError;
   #preferred = 0;
   /** @type {Set<Promise<unknown>>} */
@@ -41,15 +41,15 @@ export class Session {
   #closed;
 
   /**
-   * @param {{endpoints: Endpoint[], authorization?: string}} config
+   * @param {{endpoints: Endpoint[], credentials: import("./credentials.js").Credentials}} config
    * @param {number} timeout
    * @param {(error: any) => unknown} [onError]
    */
-  constructor({ endpoints, authorization }, timeout, onError = log) {
+  constructor({ endpoints, credentials }, timeout, onError = log) {
     this.timeout = timeout;
     this.releaseTimeout = Math.min(timeout, RELEASE_TIMEOUT);
     this.#endpoints = endpoints;
-    this.#authorization = authorization;
+    this.#credentials = credentials;
     this.#onError = onError;
   }
 
@@ -90,9 +90,6 @@ export class Session {
   attempt(scope, endpoint, { method, path, query = {}, body, contentType = "text/plain", idempotencyKey }, timeout) {
     /** @type {Record<string, string>} */
     const headers = { "Content-Length": String(body?.length ?? 0) };
-    if (this.#authorization) {
-      headers["Authorization"] = this.#authorization;
-    }
     if (body?.length) {
       headers["Content-Type"] = contentType;
     }
@@ -100,7 +97,8 @@ export class Session {
       headers["Idempotency-Key"] = idempotencyKey;
     }
     const form = encodeForm(query);
-    return endpoint.send(scope, { method, target: form ? `${path}?${form}` : path, headers, body }, timeout);
+    const target = form ? `${path}?${form}` : path;
+    return this.#credentials.send((authorization) => endpoint.send(scope, { method, target, headers: { ...headers, ...authorization }, body }, timeout));
   }
 
   /**

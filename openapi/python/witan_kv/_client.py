@@ -11,6 +11,7 @@ import uuid
 from typing import Any, Callable, Iterable, List, Mapping, Sequence, Union
 from urllib.parse import quote
 
+from ._credentials import Credentials
 from ._document import Parser
 from ._election import Election
 from ._endpoint import Endpoint
@@ -56,10 +57,11 @@ def tls_context(ca_file: Path | None, cert_file: Path | None, key_file: Path | N
 class Client:
     """A client of one cluster. It is thread-safe. Times are in seconds, and a wait has no limit unless you give one.
 
-    Without endpoints, it reads WITANCTL_ENDPOINTS, and only then also WITANCTL_USERNAME, WITANCTL_PASSWORD and
-    WITANCTL_CA_FILE. timeout is how long one endpoint may take for an ordinary request. on_error receives the errors
-    of background work, which are otherwise logged. The constructor sends no request, and raises ValueError for a
-    wrong argument, and CertificateError for a file that it cannot load.
+    Without endpoints, it reads WITANCTL_ENDPOINTS, and only then also WITANCTL_USERNAME, WITANCTL_PASSWORD_FILE or
+    else WITANCTL_PASSWORD, and WITANCTL_CA_FILE. password_file is read again when a member refuses the password.
+    timeout is how long one endpoint may take for an ordinary request. on_error receives the errors of background
+    work, which are otherwise logged. The constructor sends no request, and raises ValueError for a wrong argument,
+    and AuthError or CertificateError for a file that it cannot load.
 
     lock, campaign, claim, barrier, work, watch, subscribe and observe accept a timeout and a stop. A stop is a
     threading.Event, which a signal handler may set. It never ends a lease that you hold, and never cancels a write.
@@ -78,27 +80,32 @@ class Client:
         *,
         username: str | None = None,
         password: str | None = None,
+        password_file: Path | None = None,
         ca_file: Path | None = None,
         cert_file: Path | None = None,
         key_file: Path | None = None,
         timeout: float = 10,
         on_error: Callable[[Exception], object] | None = None,
     ) -> None:
-        if password is not None and not username:
+        if password is not None and password_file:
+            raise ValueError("pass either password or password_file")
+        if (password is not None or password_file) and not username:
             raise ValueError("a password needs a username")
         if endpoints is None and os.environ.get("WITANCTL_ENDPOINTS"):
             endpoints = os.environ["WITANCTL_ENDPOINTS"]
             ca_file = ca_file or os.environ.get("WITANCTL_CA_FILE")
             if username is None and not cert_file:
                 username, _, password = os.environ.get("WITANCTL_USERNAME", "").partition(":")
-                password = password or os.environ.get("WITANCTL_PASSWORD")
+                if username and not password:
+                    password_file = os.environ.get("WITANCTL_PASSWORD_FILE")
+                    password = os.environ.get("WITANCTL_PASSWORD")
         if endpoints is None:
             endpoints = DEFAULT_ENDPOINT
         urls = [url.strip() for url in (endpoints.split(",") if isinstance(endpoints, str) else endpoints) if url.strip()]
         if not urls:
             raise ValueError("the list of endpoints is empty")
         tls = tls_context(ca_file, cert_file, key_file)
-        credentials = f"{username}:{password or ''}" if username else ""
+        credentials = Credentials(username, password, password_file)
         self._session = Session([Endpoint(url, tls) for url in urls], credentials, timeout, on_error)
         self._services: dict[tuple[str, ...], Service] = {}
         self._services_lock = threading.Lock()

@@ -6,7 +6,6 @@ lock, for the reason that Scope gives, and close limits each wait for another th
 
 from __future__ import annotations
 
-import base64
 import logging
 import math
 import os
@@ -16,6 +15,7 @@ from typing import Any, Callable, Collection, Mapping
 from urllib.parse import urlencode
 
 from . import _callback
+from ._credentials import Credentials
 from ._endpoint import Endpoint, Response
 from ._errors import AuthError, CertificateError, ClosedError, OutcomeUnknownError, UnavailableError, WitanError
 from ._scope import Scope, backoff, now
@@ -54,13 +54,13 @@ def log_error(error: Exception) -> None:
 
 
 class Session:
-    def __init__(self, endpoints: list[Endpoint], credentials: str, timeout: float, on_error: Callable[[Exception], object] | None) -> None:
+    def __init__(self, endpoints: list[Endpoint], credentials: Credentials, timeout: float, on_error: Callable[[Exception], object] | None) -> None:
         self.timeout = timeout
         self.release_timeout = min(timeout, RELEASE_TIMEOUT)
         self.scope = Scope()  # of everything but the releases, which must outlast it
         self._endpoints = endpoints
         self._preferred = 0
-        self._authorization = f"Authorization: Basic {base64.b64encode(credentials.encode()).decode()}\r\n" if credentials else ""
+        self._credentials = credentials
         self._on_error = on_error
         self._pid = os.getpid()
         self._threads: set[threading.Thread] = set()
@@ -110,12 +110,14 @@ class Session:
             self._preferred = (position + 1) % len(self._endpoints)
 
     def attempt(self, endpoint: Endpoint, request: Request, scope: Scope, timeout: float) -> Response:
-        headers = self._authorization
+        headers = ""
         if request.body:
             headers += f"Content-Type: {request.content_type}\r\n"
         if request.idempotency_key:
             headers += f"Idempotency-Key: {request.idempotency_key}\r\n"
-        return endpoint.send(scope, request.method, request.target(), headers, request.body, timeout)
+        return self._credentials.send(
+            lambda authorization: endpoint.send(scope, request.method, request.target(), authorization + headers, request.body, timeout)
+        )
 
     def send(self, request: Request, scope: Scope | None = None, timeout: float | None = None, deadline: float = math.inf) -> Response:
         """Tries each endpoint once, for up to timeout each. A write moves on only if a second copy does no harm."""

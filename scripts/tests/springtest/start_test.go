@@ -28,6 +28,7 @@ func TestFailedStarts(t *testing.T) {
 			{"optional but forbidden", imports + "optional:witan:/production/bank/a.yaml", []string{"that the user may read the key"}},
 			{"no format", imports + "witan:/production/shop", []string{"directory that ends in /"}},
 			{"no password", "unset WITAN_PASSWORD", []string{"Set both witan.username and witan.password"}},
+			{"two passwords", "--witan.password-file=password", []string{"Set either witan.password or witan.password-file"}},
 			{"no certificate", "WITAN_CAFILE=missing.crt", []string{"missing.crt"}},
 			{"cache is a file", "--witan.cache-directory=ca.crt", []string{"Set witan.cache-directory to a directory"}},
 			{"no ca-file", "unset WITAN_CAFILE", []string{"set witan.ca-file"}},
@@ -36,6 +37,20 @@ func TestFailedStarts(t *testing.T) {
 		} {
 			t.Run(c.name, func(t *testing.T) { s.launch(t, "probe", c.setting).wantFailure(t, c.want...) })
 		}
+	})
+}
+
+func TestPasswordFile(t *testing.T) {
+	eachVersion(t, func(t *testing.T, s site) {
+		s.set(t, shopFile, "shop.color: blue\n")
+		must(t, os.WriteFile(s.dir+"/password", []byte(password+"\n"), 0o600))
+		shop := s.start(t, "probe", "unset WITAN_PASSWORD", "--witan.password-file=password")
+		must(t, os.WriteFile(s.dir+"/password", []byte("rotated\n"), 0o600))
+		s.run(t, "", "witanctl user passwd shop <password")
+		s.set(t, shopFile, "shop.color: red\n")
+		shop.await(t, "/color", "red")
+		s.set(t, shopFile, "shop.color: green\n") // the first change may have ended a poll with the old password
+		shop.await(t, "/color", "green")
 	})
 }
 

@@ -25,9 +25,10 @@ from ._settings import OnChange, Settings, ThreadOnChange, follow
 class Client:
     """A client for asyncio, with the arguments, calls and errors of witan_kv.Client, which explains them in full.
 
-    Its calls run in threads, so they never block the loop. Only the constructor reads files, namely certificates, and
-    raises ValueError or CertificateError. on_change runs on the loop that has opened its settings, and on_error on the
-    oldest running loop that has used the client. Both may be async. A stop is a threading.Event or an asyncio.Event.
+    Its calls run in threads, so they never block the loop. Only the constructor reads files there, namely certificates
+    and the password, and raises ValueError, AuthError or CertificateError. on_change runs on the loop that has opened
+    its settings, and on_error on the oldest running loop that has used the client. Both may be async. A stop is a
+    threading.Event or an asyncio.Event.
 
     Cancelling a task ends its wait, and releases a lease that is granted just then. A write whose task is cancelled
     may still be applied. Each call names its errors, and refers to these groups:
@@ -44,6 +45,7 @@ class Client:
         *,
         username: str | None = None,
         password: str | None = None,
+        password_file: Path | None = None,
         ca_file: Path | None = None,
         cert_file: Path | None = None,
         key_file: Path | None = None,
@@ -56,6 +58,7 @@ class Client:
             endpoints,
             username=username,
             password=password,
+            password_file=password_file,
             ca_file=ca_file,
             cert_file=cert_file,
             key_file=key_file,

@@ -132,7 +132,9 @@ public final class Driver {
         if (has("endpoints")) {
             builder.endpoints(texts("endpoints"));
         }
-        if (has("username")) {
+        if (has("password_file")) {
+            builder.passwordFile(text("username"), Path.of(text("password_file")));
+        } else if (has("username")) {
             builder.credentials(text("username"), text("password"));
         }
         if (has("ca_file")) {

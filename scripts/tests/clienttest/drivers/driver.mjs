@@ -130,7 +130,7 @@ function countSockets() {
 
 const COMMANDS = {
   open(c) {
-    const settings = options(c, "endpoints", "username", "password", "ca_file", "cert_file", "key_file", "timeout");
+    const settings = options(c, "endpoints", "username", "password", "password_file", "ca_file", "cert_file", "key_file", "timeout");
     function onError(error) {
       emit({ id: 0, ...describe(error) });
       failIfAsked(c, "the error callback fails");

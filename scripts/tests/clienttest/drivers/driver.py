@@ -89,7 +89,7 @@ def open_client(c):
         fail_as_told(c)
 
     global client
-    settings = options(c, "endpoints", "username", "password", "ca_file", "cert_file", "key_file", "timeout")
+    settings = options(c, "endpoints", "username", "password", "password_file", "ca_file", "cert_file", "key_file", "timeout")
     client = connect(**settings, on_error=report)
 
 

@@ -10,11 +10,12 @@ import javax.net.ssl.SSLContext;
 
 /**
  * The options of a client. Without endpoints, it reads WITANCTL_ENDPOINTS, and only then also WITANCTL_USERNAME,
- * WITANCTL_PASSWORD and WITANCTL_CA_FILE. Without that variable, it uses 127.0.0.1:2379.
+ * WITANCTL_PASSWORD_FILE or else WITANCTL_PASSWORD, and WITANCTL_CA_FILE. Without WITANCTL_ENDPOINTS, it uses
+ * 127.0.0.1:2379.
  */
 public final class ClientBuilder {
     private List<String> endpoints;
-    private String credentials;
+    private Credentials credentials;
     private Path caFile;
     private Path certFile;
     private Path keyFile;
@@ -36,11 +37,27 @@ public final class ClientBuilder {
      * @throws IllegalArgumentException if the username is empty
      */
     public ClientBuilder credentials(String username, String password) {
+        credentials = Credentials.of(checkUsername(username), Objects.requireNonNull(password, "password"));
+        return this;
+    }
+
+    /**
+     * Authenticates with the password in a file, instead of {@link #credentials}. The file is read now, and again when
+     * a member refuses the password.
+     *
+     * @throws IllegalArgumentException if the username is empty
+     * @throws AuthException if the file cannot be read, or is empty
+     */
+    public ClientBuilder passwordFile(String username, Path file) {
+        credentials = Credentials.ofFile(checkUsername(username), Objects.requireNonNull(file, "file"));
+        return this;
+    }
+
+    private static String checkUsername(String username) {
         if (username.isEmpty()) {
             throw new IllegalArgumentException("a password needs a username");
         }
-        credentials = username + ":" + Objects.requireNonNull(password, "password");
-        return this;
+        return username;
     }
 
     /** Trusts the certificates in a PEM file, instead of the JDK's. */
@@ -87,6 +104,7 @@ public final class ClientBuilder {
      *
      * @throws IllegalArgumentException if an endpoint is malformed, or if there are both an SSLContext and PEM files
      * @throws CertificateException if a PEM file cannot be loaded
+     * @throws AuthException if the file in WITANCTL_PASSWORD_FILE cannot be read, or is empty
      * @throws IllegalStateException if the system property jdk.httpclient.enableAllMethodRetry is set
      */
     public Client build() {
@@ -104,7 +122,7 @@ public final class ClientBuilder {
         return build(variable("ENDPOINTS"), usesCaVariable ? Path.of(variable("CA_FILE")) : caFile, hasIdentity ? credentials : environmentCredentials());
     }
 
-    private Client build(String addresses, Path trusted, String login) {
+    private Client build(String addresses, Path trusted, Credentials login) {
         SSLContext tls = sslContext != null ? sslContext : Pem.context(trusted, certFile, keyFile);
         List<Endpoint> parsed = Arrays.stream(addresses.split(","))
                 .filter(address -> !address.isBlank())
@@ -116,13 +134,16 @@ public final class ClientBuilder {
         return new Client(new Session(parsed, tls, login, timeout, onError));
     }
 
-    private static String environmentCredentials() {
+    private static Credentials environmentCredentials() {
         String[] user = variable("USERNAME").split(":", 2);
         if (user[0].isEmpty()) {
             return null;
         }
-        boolean includesPassword = user.length == 2 && !user[1].isEmpty();
-        return user[0] + ":" + (includesPassword ? user[1] : variable("PASSWORD"));
+        if (user.length == 2 && !user[1].isEmpty()) {
+            return Credentials.of(user[0], user[1]);
+        }
+        String file = variable("PASSWORD_FILE");
+        return file.isEmpty() ? Credentials.of(user[0], variable("PASSWORD")) : Credentials.ofFile(user[0], Path.of(file));
     }
 
     private static String variable(String name) {

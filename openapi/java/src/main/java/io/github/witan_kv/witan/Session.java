@@ -27,7 +27,7 @@ final class Session {
     private final Consumer<Exception> onError;
     private final Set<Runnable> releases = ConcurrentHashMap.newKeySet();
 
-    Session(List<Endpoint> endpoints, SSLContext tls, String credentials, double timeout, Consumer<Exception> onError) {
+    Session(List<Endpoint> endpoints, SSLContext tls, Credentials credentials, double timeout, Consumer<Exception> onError) {
         this.endpoints = endpoints;
         this.timeout = timeout;
         this.onError = onError;

@@ -34,17 +34,17 @@ final class Transport {
 
     private final Connections connections;
     private final Workers workers;
-    private final String authorization;
+    private final Credentials credentials;
     private final Map<CountDownLatch, Scope> running = new ConcurrentHashMap<>(); // each latch opens when its exchange ends
 
     /** tls and credentials may be null. */
-    Transport(SSLContext tls, String credentials, double timeout, Workers workers) {
+    Transport(SSLContext tls, Credentials credentials, double timeout, Workers workers) {
         String repeatAll = System.getProperty(REPEAT_ALL, "false");
         if (repeatAll.isEmpty() || Boolean.parseBoolean(repeatAll)) {
             throw new IllegalStateException("remove the system property " + REPEAT_ALL + ", with which the JDK could apply a write twice");
         }
         this.workers = workers;
-        authorization = credentials == null ? null : "Basic " + Wire.base64(Wire.bytes(credentials));
+        this.credentials = credentials;
         double connectTimeout = Math.min(CONNECT_TIMEOUT, timeout / 2);
         HttpClient.Builder builder = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
@@ -61,8 +61,15 @@ final class Transport {
      * CertificateException.
      */
     Response send(Endpoint endpoint, Request request, Scope scope, double timeout) {
+        if (credentials == null) {
+            return send(endpoint, request, null, scope, timeout);
+        }
+        return credentials.send(authorization -> send(endpoint, request, authorization, scope, timeout));
+    }
+
+    private Response send(Endpoint endpoint, Request request, String authorization, Scope scope, double timeout) {
         RequestBody body = new RequestBody(request.body());
-        HttpRequest.Builder encoded = encode(endpoint, request, body);
+        HttpRequest.Builder encoded = encode(endpoint, request, authorization, body);
         Connections.Pool pool = borrowPool();
         try {
             Response response = exchange(pool.client, encoded, scope, timeout);
@@ -171,7 +178,7 @@ final class Transport {
         });
     }
 
-    private HttpRequest.Builder encode(Endpoint endpoint, Request request, RequestBody body) {
+    private static HttpRequest.Builder encode(Endpoint endpoint, Request request, String authorization, RequestBody body) {
         HttpRequest.Builder encoded = HttpRequest.newBuilder(endpoint.resolve(request.target()));
         encoded.method(request.method(), body);
         if (request.body().length > 0) {

@@ -170,8 +170,8 @@ final class Follower implements AutoCloseable {
             return "Correct the file, or revert the change with witanctl undo";
         }
         if (cause instanceof AuthException) {
-            return "Check witan.username and witan.password, that their ${placeholders} have values,"
-                    + " and that the user may read the key. "
+            return "Check witan.username and witan.password or witan.password-file,"
+                    + " that their ${placeholders} have values, and that the user may read the key. "
                     + WHERE_TO_SET;
         }
         if (cause instanceof CertificateException) {

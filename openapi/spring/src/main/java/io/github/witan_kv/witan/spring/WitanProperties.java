@@ -19,6 +19,8 @@ import org.springframework.util.StringUtils;
  *     WITANCTL_ENDPOINTS, or else 127.0.0.1:2379.
  * @param username Name of the user, if the cluster requires authentication.
  * @param password Password of the user.
+ * @param passwordFile Path of a file with the password, instead of witan.password. It is read again
+ *     when a member refuses the password.
  * @param caFile Path of the PEM file with the cluster's CA certificate. It turns on TLS.
  * @param cacheDirectory Directory for the last good version of each import, with which the service
  *     can start during an outage.
@@ -28,6 +30,7 @@ record WitanProperties(
         @DefaultValue List<String> endpoints,
         String username,
         String password,
+        String passwordFile,
         String caFile,
         String cacheDirectory,
         @DefaultValue Discovery discovery) {
@@ -57,12 +60,20 @@ record WitanProperties(
         if (!endpoints.isEmpty()) {
             builder.endpoints(endpoints.toArray(String[]::new));
         }
-        if (StringUtils.hasLength(username) != StringUtils.hasLength(password)) {
-            throw new IllegalArgumentException(
-                    "Set both witan.username and witan.password, or neither. " + Follower.WHERE_TO_SET);
+        boolean hasPassword = StringUtils.hasLength(password);
+        boolean hasFile = StringUtils.hasLength(passwordFile);
+        if (hasPassword && hasFile) {
+            throw new IllegalArgumentException("Set either witan.password or witan.password-file");
         }
-        if (StringUtils.hasLength(username)) {
+        if (StringUtils.hasLength(username) != (hasPassword || hasFile)) {
+            throw new IllegalArgumentException("Set both witan.username and witan.password (or"
+                    + " witan.password-file), or neither. " + Follower.WHERE_TO_SET);
+        }
+        if (hasPassword) {
             builder.credentials(username, password);
+        }
+        if (hasFile) {
+            builder.passwordFile(username, Path.of(passwordFile));
         }
         if (StringUtils.hasLength(caFile)) {
             builder.caFile(Path.of(caFile));
@@ -76,6 +87,7 @@ record WitanProperties(
                 "witan.endpoints", endpoints.equals(other.endpoints),
                 "witan.username", Objects.equals(username, other.username),
                 "witan.password", Objects.equals(password, other.password),
+                "witan.password-file", Objects.equals(passwordFile, other.passwordFile),
                 "witan.ca-file", Objects.equals(caFile, other.caFile),
                 "witan.cache-directory", Objects.equals(cacheDirectory, other.cacheDirectory));
         return isEqual.keySet().stream().filter(name -> !isEqual.get(name)).sorted().toList();
