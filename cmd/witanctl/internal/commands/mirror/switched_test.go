@@ -241,7 +241,7 @@ func testDirectoryTTLs(s *switched) {
 		_, err := s.from.Get(s.t.Context(), s.dir+"/file", nil)
 		return client.IsMissing(err)
 	})
-	s.old.put(s.dir+"/file/sub/k", "1")
+	s.from.set(s.dir+"/file/sub/k", "1", &client.SetOptions{TTL: time.Hour})
 	s.follow("Resumed")
 	s.sync()
 	got := []string{s.new.get(s.dir + "/renewed/k"), s.new.get(s.dir + "/persists/k"), s.new.get(s.dir + "/file/sub/k"), s.new.get(s.dir + "/file")}

@@ -3,6 +3,7 @@ package mirror
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -75,7 +76,11 @@ func (m *v2ends) restoreIfExpired(ctx context.Context, dir string) error {
 	}
 	return m.claiming(keys, func() error {
 		for batch := range slices.Chunk(changes, batchChanges) {
-			if err := m.destination.apply(ctx, batch); err != nil {
+			err := m.destination.apply(ctx, batch)
+			if errors.Is(err, errDiverged) { // a file is in the way, which one of those events removes
+				break
+			}
+			if err != nil {
 				return err
 			}
 		}
