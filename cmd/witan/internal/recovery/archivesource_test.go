@@ -19,7 +19,7 @@ func (unlistable) List(context.Context, string) ([]string, error) { return nil, 
 func TestLatestIsRefusedIfBackupsCannotBeListed(t *testing.T) {
 	replayed := &archive.Replayed{At: time.Unix(0, 0)}
 	source := archiveSource{zone: time.UTC}
-	if err := source.checkNewerBackup(t.Context(), unlistable{}, replayed, io.Discard); err == nil || !strings.Contains(err.Error(), "--at 1970") {
+	if err := source.checkNewerBackup(t.Context(), &archive.Reader{Target: unlistable{}}, replayed, io.Discard); err == nil || !strings.Contains(err.Error(), "--at 1970") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -113,6 +113,9 @@ func (m *machine) run(ctx context.Context) error {
 				m.instance(d).warnOfDNS()
 			}
 		}
+		if err := requireHosts(definitions); err != nil {
+			m.app.Warnf("Warning: register would refuse the file with these settings: %v", err)
+		}
 		return m.app.Result(map[string]int{"instances": len(definitions)}, "%s is valid: %s", m.file, cli.Count(len(definitions), "instance"))
 	}
 	if err := m.connect(ctx, definitions); err != nil {

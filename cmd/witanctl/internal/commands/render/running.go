@@ -128,6 +128,6 @@ func (t *templateRun) awaitConfig(ctx context.Context, hangups <-chan os.Signal)
 		if err == nil {
 			return resources
 		}
-		t.app.Warnf("The templates stay as they are: %v", err)
+		t.app.Warnf("The list of templates stays as it is: %v", err)
 	}
 }
