@@ -26,6 +26,11 @@ var usersInForce = decision{
 	"`/v2/auth` acts on the users in force",
 }
 
+var staleLimit = decision{
+	"Under the name etcdctl, 0.12.0 read the keys of a member that had been cut off for any length of time.",
+	"set `--max-stale=0` on the members",
+}
+
 var idsAboveIndex = decision{
 	"0.12.0 added a job or a message before a copied one whose ID was above the cluster's index.",
 	"has an ID above the cluster's index",
@@ -82,6 +87,8 @@ var differences = []difference{
 		`{"user":"root","roles":[{"role":"root","permissions":{"kv":{"read":["/*"],"write":["/*"]}}}]}]}`, usersInForce},
 	{"b35bae42", "keyed.txt", 12, `root GET /v2/auth/roles: 200 {"roles":[{"role":"app","permissions":{"kv":{"read":["app/*"],"write":["app/*"]}}},` +
 		`{"role":"root","permissions":{"kv":{"read":["/*"],"write":["/*"]}}}]}`, usersInForce},
+	{"321c98b8", "testdata/cluster/stale.txtar", 30, "unexpected command failure", staleLimit},
+	{"321c98b8", "testdata/cluster/stale.txtar", 31, "no match for", staleLimit},
 	{"321c98b8", "testdata/restore.txtar", 7, "unexpected command failure", idsAboveIndex},
 	{"321c98b8", "testdata/restore.txtar", 8, "no match for", idsAboveIndex},
 	{"321c98b8", "testdata/restore.txtar", 10, "unexpected command failure", idsAboveIndex},
