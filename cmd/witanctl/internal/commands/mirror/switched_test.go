@@ -191,12 +191,12 @@ func testRenewedTTL(s *switched, toV3 bool) {
 	binaries.Eventually(s.t, "the source's keys expire", func() bool { return s.old.get(leader)+s.old.get(dead)+s.old.get(dir+"/k") == "" })
 	s.from.set(dead, "2", &client.SetOptions{TTL: time.Second}) // its copy may still be there
 	s.sync()
-	binaries.Eventually(s.t, "the copy that nobody renews expires", func() bool { return s.new.get(dead) == "" })
+	binaries.Eventually(s.t, "a key that nobody renews expires", func() bool { return s.old.get(dead)+s.new.get(dead) == "" })
 	if got := s.new.get(leader) + s.new.get(dir+"/k"); got != "pg11" {
 		s.t.Errorf("the renewed keys have %q", got)
 	}
-	s.from.set(dead, "", &client.SetOptions{Dir: true, TTL: time.Second})
 	s.from.set(dead+"/k", "1", nil)
+	s.from.set(dead, "", &client.SetOptions{Dir: true, TTL: time.Second, PrevExist: new(true)})
 	s.sync()
 	binaries.Eventually(s.t, "a directory expires", func() bool { return s.old.get(dead+"/k") == "" })
 	s.from.set(dead+"/k", "2", nil)
@@ -288,6 +288,10 @@ func testRenewedLease(s *switched) {
 	}
 	binaries.Eventually(s.t, "the copy expires by itself", func() bool { return s.new.get(instance) == "" })
 
+	binaries.Eventually(s.t, "a renewal is clearly later than migrate's", func() bool {
+		r, err := s.destination.TimeToLive(s.t.Context(), held)
+		return err == nil && r.TTL < hour-6
+	})
 	s.destination.check(s.destination.KeepAliveOnce(s.t.Context(), held))
 	s.source.revoke(held)
 	s.out.await(s.t, "The destination still has 1 key")
