@@ -57,7 +57,8 @@ func (s *Server) handleEvents(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// catchUpIfStale gives a page of events that does not wait the guarantee of getRecent.
+// catchUpIfStale applies the member's stale limit to a request for events without wait.
+// If the copy is too old, it makes a quorum read of prefix, which fails without a quorum.
 func (s *Server) catchUpIfStale(r *http.Request, prefix store.Key, o *readOptions) error {
 	if !o.hasDefaultAge() || !s.staleLimit.Exceeded() {
 		return nil

@@ -49,12 +49,12 @@ type change struct {
 	prevUnknown bool          // the source has compacted it
 	tree        bool          // it is about a directory
 	expired     bool          // it is an expiry, which is not copied
-	lingers     time.Duration // for how long its copy may stay, apart from a moment
+	lingers     time.Duration // for an expiry: how much longer the copy may live, before any allowance for delays
 }
 
 func (c *change) removesTree() bool { return c.tree && c.node == nil }
 
-// endsTree reports whether all below a directory is removed, now or when its TTL is over.
+// endsTree reports whether the change removes a directory's contents, now or when its TTL ends.
 func (c *change) endsTree() bool { return c.removesTree() || (c.tree && c.node.expires()) }
 
 func (c *change) size() int {

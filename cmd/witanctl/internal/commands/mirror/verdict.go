@@ -145,7 +145,7 @@ func (c *copier) judgeCopy(ctx context.Context, result comparison, v *verdict) e
 		v.addf(true, kindValues, 2, result.altered.n, "The values of %s, are not UTF-8; etcd returns such bytes as U+FFFD.", result.altered.of("v2 key"))
 	}
 	if result.lingering.n > 0 {
-		v.changef(kindExtra, c.survey.copied, result.lingering.n, "The destination still has %s, that the source no longer has. They expire unless a client renews them.",
+		v.changef(kindExtra, c.survey.copied, result.lingering.n, "The destination still has %s, which the source no longer has. Such copies expire unless a client renews them.",
 			result.lingering.of("key"))
 	}
 	if err := c.ends.judge(ctx, result, v); err != nil {
