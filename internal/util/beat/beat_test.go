@@ -30,3 +30,17 @@ func TestBeatsCoincide(t *testing.T) {
 		wait(250*ms, 757*ms)
 	})
 }
+
+func TestDelayEndsOnALaterBeat(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		defer origin.Store(nil)
+		const ms = time.Millisecond
+		Align()
+		time.Sleep(30 * ms)
+		for delay, want := range map[time.Duration]time.Duration{0: 70 * ms, 80 * ms: 170 * ms, time.Second: 1070 * ms} {
+			if got := AtLeast(delay); got != want {
+				t.Errorf("AtLeast(%v) = %v, want %v", delay, got, want)
+			}
+		}
+	})
+}

@@ -35,9 +35,6 @@ const maxExempt = 1024
 //
 //	metrics, log and span → panics → rate → requests in flight → memory → handler
 func (s *Server) serve(_ any, stream grpc.ServerStream) error {
-	if s.calls.Load() < workers { // a call of a crowd may be rejected, or wait with a small stack
-		growStack(false)
-	}
 	ctx := stream.Context()
 	w := grpc.ServerTransportStreamFromContext(ctx).(wire) // New has checked it
 	c := &Call{ServerStream: stream, Method: w.Method(), ctx: ctx, conn: connOf(ctx), wire: w, share: s.newShare()}
