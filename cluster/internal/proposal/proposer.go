@@ -123,10 +123,10 @@ func New[C, R any](c Config[C, R]) *Proposer[C, R] {
 // The replica's Timeout applies separately to the throttle for large commands, to the wait for a
 // slot, and to the proposal itself. Waiting in a queue that moves does not count. After an error, such
 // as replica.ErrTimeout or the cause of ctx, the command may still be applied.
-func (p *Proposer[C, R]) Do(ctx context.Context, cmd *C) (*Result[R], error) {
-	size := p.codec.Cost(*cmd)
-	lane, release := &p.renewing, func() {}
-	if p.renewals == nil || !p.renewals.Renews(*cmd) {
+func (p *Proposer[C, R]) Do(ctx context.Context, cmd C) (*Result[R], error) {
+	size := p.codec.Cost(cmd)
+	lane, release := &p.renewing, releaseNothing
+	if p.renewals == nil || !p.renewals.Renews(cmd) {
 		var err error
 		if release, err = p.awaitTurn(ctx, size); err != nil {
 			return nil, err
@@ -138,7 +138,7 @@ func (p *Proposer[C, R]) Do(ctx context.Context, cmd *C) (*Result[R], error) {
 	} else if beat.IsShared(ctx) {
 		lane = &p.periodic
 	}
-	prop, first := p.enqueue(cmd, size, lane, reauth.Of(ctx))
+	prop, first := p.enqueue(&cmd, size, lane, reauth.Of(ctx))
 	if first {
 		prop.bundle.release = release
 		p.drive(ctx, prop.bundle)
@@ -159,8 +159,7 @@ func (p *Proposer[C, R]) Do(ctx context.Context, cmd *C) (*Result[R], error) {
 
 // Tick is Do for a command that only raises the group's frontier to floor, if it is lower.
 func (p *Proposer[C, R]) Tick(ctx context.Context, floor uint64) error {
-	cmd := p.codec.Bare(envelope.Envelope{Floor: floor})
-	_, err := p.Do(ctx, &cmd)
+	_, err := p.Do(ctx, p.codec.Bare(envelope.Envelope{Floor: floor}))
 	return err
 }
 

@@ -45,11 +45,14 @@ func newThrottle(st Backlog, timeout time.Duration, stopped <-chan struct{}) thr
 	}
 }
 
+// releaseNothing is the release of a command that holds no tokens. In a generic function, a literal would be allocated.
+func releaseNothing() {}
+
 // acquire waits, at most t.timeout, until a command of the given size may be proposed. A small one
 // does not wait. The caller must call release when the proposal has ended.
 func (t *throttle) acquire(ctx context.Context, size int) (release func(), err error) {
 	if size < LargeCommand {
-		return func() {}, nil
+		return releaseNothing, nil
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, t.timeout, replica.ErrTimeout)
 	defer cancel()

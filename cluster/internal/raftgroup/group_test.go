@@ -110,7 +110,7 @@ func (m *member) start(t *testing.T, dir string) (stop func()) {
 func put(lease int64) *pb.PutRequest { return &pb.PutRequest{Key: []byte("k"), Lease: lease} }
 
 func (m *member) do(t *testing.T, op any) (revision int64) {
-	applied, err := m.proposer.Do(t.Context(), &flat.Command{Op: op})
+	applied, err := m.proposer.Do(t.Context(), flat.Command{Op: op})
 	if err = errors.Join(err, applied.Outcome.Err); err != nil {
 		t.Error(err)
 		return 0

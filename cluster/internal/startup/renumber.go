@@ -29,7 +29,7 @@ func (s *starter) renumber(ctx context.Context, groups []*groupset.Group) error 
 		return err
 	}
 	for _, g := range s.Groups.Keys.Groups {
-		if _, err := g.Proposer.Do(ctx, &store.Command{Op: store.OpRenumber, PrevIndex: first}); err != nil {
+		if _, err := g.Proposer.Do(ctx, store.Command{Op: store.OpRenumber, PrevIndex: first}); err != nil {
 			return err
 		}
 	}
@@ -37,7 +37,7 @@ func (s *starter) renumber(ctx context.Context, groups []*groupset.Group) error 
 		if g.V3 == nil {
 			continue
 		}
-		if _, err := g.V3.Proposer.Do(ctx, &flat.Command{Op: flat.Renumber(first)}); err != nil {
+		if _, err := g.V3.Proposer.Do(ctx, flat.Command{Op: flat.Renumber(first)}); err != nil {
 			return err
 		}
 	}

@@ -21,7 +21,7 @@ func (k *Keyspace) forget(ctx context.Context, cmd *store.Command) (Response, er
 	}
 	var a Response
 	for _, g := range k.groupsOf(cmd.Key) {
-		applied, err := g.Proposer.Do(ctx, new(*cmd))
+		applied, err := g.Proposer.Do(ctx, *cmd)
 		if err != nil {
 			return Response{}, err
 		}

@@ -34,7 +34,7 @@ func (k *Keyspace) Do(ctx context.Context, cmd *store.Command, seen uint64) (Res
 	if k.Sharded() {
 		cmd.Floor = max(k.Acknowledged(), seen)
 	}
-	applied, err := g.Proposer.Do(ctx, cmd)
+	applied, err := g.Proposer.Do(ctx, *cmd)
 	if err != nil {
 		return Response{}, err
 	}

@@ -82,7 +82,7 @@ func (s *Group) propose(ctx context.Context, op any) (flat.Result, error) {
 	if err := cmp.Or(s.cfg.Admit(), s.admit(op)); err != nil {
 		return flat.Result{}, err
 	}
-	applied, err := s.Proposer.Do(ctx, &flat.Command{Op: op})
+	applied, err := s.Proposer.Do(ctx, flat.Command{Op: op})
 	if err != nil {
 		return flat.Result{}, err
 	}
