@@ -70,7 +70,7 @@ func DescribeDrain(d service.Drain) string {
 }
 
 // EvaderAdvice is the cure for the results of Evaders.
-const EvaderAdvice = "Its program writes its key directly, or through a member of 0.11.0. Stop it, or run witanctl drain again if it is in v2."
+const EvaderAdvice = "Its program writes its key directly. Stop it, or run witanctl drain again if it is in v2."
 
 // Evaders describes each instance that gets traffic although its host is drained.
 func Evaders(l service.Listing) (texts []string) {

@@ -71,23 +71,6 @@ func (f Findings) WithUnpublished(n int) Findings {
 	return f
 }
 
-// WithUnlisted adds the v3 keys that members of 0.11.0 list as instances, and later releases do not, or the error
-// of the search for them. f is not changed.
-func (f Findings) WithUnlisted(keys []string, err error) Findings {
-	f = slices.Clone(f)
-	if err != nil {
-		f.add(Warning, "cannot check which v3 instances the upgrade to 0.12.0 unlists: "+err.Error(), "Before you upgrade, run witanctl doctor again.")
-		return f.sorted()
-	}
-	if len(keys) == 0 {
-		return f
-	}
-	f.add(Warning, fmt.Sprintf("the upgrade to 0.12.0 unlists the v3 instances that have no lease and no JSON with an address (%d): %s",
-		len(keys), shell.Printable(strings.Join(keys, " "))),
-		`Before you upgrade, change the value of each real instance to {"address":"HOST:PORT"}, or attach a lease. If a key is a setting, do nothing.`)
-	return f.sorted()
-}
-
 // firstFew returns the items that get a finding of their own, and the number of the others, which is never 1.
 func firstFew[T any](all []T) (named []T, rest int) {
 	if len(all) <= maxNamed+1 {

@@ -50,7 +50,6 @@ are only warnings and notes.`,
 			listing := readableServices(cmd.Context(), app, c, members)
 			found := doctor.Diagnose(cmd.Context(), outside{c}, members, gatewayMetrics(cmd.Context(), c, members)).
 				WithServices(listing).WithUnpublished(unpublishedKeys(cmd.Context(), app, c, listing)).
-				WithUnlisted(unlistedByUpgrade(cmd.Context(), app, listing)).
 				WithEndpoints(compareEndpoints(cmd.Context(), c, members))
 			if anyReady(members) {
 				found = withUnusedNames(cmd.Context(), app, c, found)
