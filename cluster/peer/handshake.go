@@ -190,7 +190,6 @@ func (t *Transport) describeSelf(h http.Header) {
 		release = t.cfg.Release()
 	}
 	h.Set(headerRelease, release.encode())
-	h.Set(headerPolls, "1")
 	if ranks := t.cfg.Dialer.Ranks; ranks != nil {
 		h.Set(headerRank, ranks.Report())
 	}

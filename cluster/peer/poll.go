@@ -12,12 +12,8 @@ import (
 // A poll is a short question that a member answers from its memory. Question and answer travel on the urgent lanes of
 // the two members, so an answer proves both directions and needs no new connection.
 
-const (
-	// headerPolls is only sent. Without it, a member of 0.11.0 answers no poll on a lane.
-	headerPolls = "X-Witan-Polls"
-	// pollPath is followed by a subject. It works like reportPath.
-	pollPath = "/poll/"
-)
+// pollPath is followed by a subject. It works like reportPath.
+const pollPath = "/poll/"
 
 // The subjects that this package answers itself. They are part of the peer protocol.
 const (

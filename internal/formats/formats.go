@@ -27,7 +27,7 @@ const (
 	// Cluster is the newest version that this build supports.
 	Cluster = ClusterDirCheck
 	// ClusterOldestPeer is the version that the binary of every other member must support, whatever version the cluster has.
-	ClusterOldestPeer = ClusterForget
+	ClusterOldestPeer = ClusterDirCheck
 )
 
 // CheckCluster returns an error if a cluster version is newer than this build.

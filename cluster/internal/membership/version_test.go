@@ -51,10 +51,14 @@ func TestInitialMemberThatNeverStartedIsCheckedWhenItComes(t *testing.T) {
 	m := NewState(id)
 	d := NewDirectory(id, m, lifecycle.New())
 	do(t, m, command{Op: opPublish, ID: 1, Name: "m1", Instance: 1, Boots: 1})
-	if err := d.Admit(2, supporting(formats.Cluster-1)); err == nil || errors.Is(err, peer.ErrTooOld) {
+	// Every peer supports the present version, so only a promise of the next one can exclude it.
+	if promised := d.promised.Swap(formats.Cluster + 1); promised != formats.Cluster {
+		t.Errorf("the identity has promised version %d", promised)
+	}
+	if err := d.Admit(2, supporting(formats.Cluster)); err == nil || errors.Is(err, peer.ErrTooOld) {
 		t.Errorf("an old binary, between the promise and the rise: %v", err)
 	}
-	if err := d.Admit(2, supporting(formats.Cluster)); err != nil {
+	if err := d.Admit(2, supporting(formats.Cluster+1)); err != nil {
 		t.Errorf("a new binary: %v", err)
 	}
 	if res := do(t, m, raise(map[uint64]uint64{1: 1})); res.status != done || m.ClusterVersion() != 2 {
@@ -96,8 +100,10 @@ func TestBinaryIsAdmittedByWhatItSupports(t *testing.T) {
 	}{
 		"it knows no versions":        {1, 0, peer.ErrOutdatedRelease},
 		"0.6.0 in its own cluster":    {4, 4, peer.ErrOutdatedRelease},
-		"0.11.0 at the first version": {1, 5, nil},
-		"0.11.0 in its own cluster":   {5, 5, nil},
+		"0.11.0 at the first version": {1, 5, peer.ErrOutdatedRelease},
+		"0.11.0 in its own cluster":   {5, 5, peer.ErrOutdatedRelease},
+		"0.12.0 at the first version": {1, 6, nil},
+		"0.12.0 in a held cluster":    {5, 6, nil},
 		"0.11.0 after the rise":       {6, 5, peer.ErrTooOld},
 		"a later binary":              {6, 7, nil},
 	} {
