@@ -8,7 +8,6 @@ import (
 	"github.com/witan-kv/witan/cluster/v2auth"
 	"github.com/witan-kv/witan/httpapi/internal/auth/unified"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/loneauth"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -27,16 +26,10 @@ func (s *Server) enableAuth(w http.ResponseWriter, r *http.Request) error {
 	_, after, err := s.changeAuth(r, &v2auth.Command{Op: v2auth.OpEnable, Grant: guestPermissions(guest)})
 	switch shared := s.actsOnV3(r); {
 	case shared && err == nil:
-		// A script for etcd must succeed here. A script for 0.5.0 sends the same requests to get separate users.
-		// The order matters: steps 2 and 3 log in as v3's root, and step 3 before step 2 would lock the users out.
-		const help = "only if you want separate users for v2, so that v3's users lose v2's keys: " +
-			"1. if you have changed root's password, set it back with witanctl --api 3 --cluster-key FILE user passwd root; " +
-			"2. repeat the requests to /v2/auth with the header " + loneauth.TableHeader + ": v2, and with the password of v3's root up to and including enable; " +
-			"3. remove the first run's users and roles, except root, with witanctl --api 3 user delete NAME and witanctl --api 3 role delete NAME; " +
-			"witanctl backup then needs v2's root"
-		s.config.Logger.Warn().Str("help", help).
+		// A script for etcd must succeed here.
+		s.config.Logger.Warn().
 			Msg("auth was already enabled, and nothing was separated: the users have their permissions on the keys of both v2 and v3")
-		reply.Message(w, http.StatusOK, "Auth was already enabled, and nothing was separated: the users get v3's keys too; "+help+".")
+		reply.Message(w, http.StatusOK, "Auth was already enabled, and nothing was separated: the users get v3's keys too. For separate users, see docs/v2-or-v3.md.")
 	case !shared && after != nil:
 		s.warnOfOpenGuest(after)
 	}

@@ -119,10 +119,9 @@ func testKeyedWarnings(t *testing.T, m apitest.TwoAPIs) {
 	m.SetAuth(false, true)
 	log, root := new(simtest.Log), apitest.Basic("root:v3")
 	address := apitest.Serve(t, m, httpapi.Config{ClusterKey: true, BcryptCost: bcrypt.MinCost, Logger: zerolog.New(log)})
-	const header, guests = "X-Witan-Auth-Table: v2", "guest opens keys"
-	apitest.Expect(t, address, "PUT /v2/auth/enable", "", 200, "user passwd root; 2. repeat the requests to /v2/auth with the header "+header+
-		", and with the password of v3's root up to and including enable; 3. remove the first run's users and roles, except root, with witanctl --api 3 user delete", root)
-	if text := log.String(); !strings.Contains(text, "nothing was separated") || !strings.Contains(text, header) || strings.Contains(text, guests) {
+	const guests = "guest opens keys"
+	apitest.Expect(t, address, "PUT /v2/auth/enable", "", 200, "the users get v3's keys too", root)
+	if text := log.String(); !strings.Contains(text, "nothing was separated") || strings.Contains(text, guests) {
 		t.Errorf("after enabling, the log is:\n%s", text)
 	}
 	apitest.Expect(t, address, "PUT /v2/auth/roles/guest", `{"role":"guest","grant":{"kv":{"read":["/motd"]}}}`, 200, "", root)
