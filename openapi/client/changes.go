@@ -75,7 +75,7 @@ func (c *Client) Changes(ctx context.Context, key string, opts *ChangesOptions) 
 	}
 	var page ChangePage
 	if err := c.callWithKey(ctx, http.MethodGet, "/v2/changes", key, query, &page); err != nil {
-		return nil, explainMissing(err, "/v2/changes needs witan 0.7.0 or later")
+		return nil, err
 	}
 	for _, change := range page.Changes {
 		if err := decodeChangedKeys(change.Keys); err != nil {
@@ -123,19 +123,11 @@ func (c *Client) Forget(ctx context.Context, key string, opts *ForgetOptions) (k
 	o := orZero(opts)
 	query := url.Values{"recursive": {strconv.FormatBool(o.Recursive)}, "force": {strconv.FormatBool(o.Force)}}
 	err := c.callWithKey(ctx, http.MethodPost, "/v2/forget", key, query, &result)
-	return result.Known, explainMissing(err, "/v2/forget needs witan 0.7.0 or later")
+	return result.Known, err
 }
 
 // callWithKey calls a route whose path ends with a key.
 func (c *Client) callWithKey(ctx context.Context, method, route, key string, query url.Values, out any) error {
 	target := url.URL{Path: route + CleanKey(key), RawQuery: query.Encode()}
 	return c.Call(ctx, method, target.String(), nil, out)
-}
-
-// explainMissing words the error for a route that the server lacks, as etcd does.
-func explainMissing(err error, requirement string) error {
-	if e, ok := errors.AsType[*Error](err); ok && e.Status == http.StatusNotFound && e.Code == 0 {
-		e.Message = requirement + ", and the endpoint that responded is older or another server"
-	}
-	return err
 }

@@ -19,7 +19,7 @@ import (
 const settingsWait = silenceLimit
 
 // ErrNoSettings means that the endpoint does not serve /v2/settings.
-var ErrNoSettings = errors.New("/v2/settings is unknown to this server: it is etcd, or witan 0.5.0 or older")
+var ErrNoSettings = errors.New("/v2/settings is unknown to this server, which is not witan")
 
 // Settings is a directory as it was at one moment. It never has part of a batch.
 type Settings struct {

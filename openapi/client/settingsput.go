@@ -61,7 +61,7 @@ func (c *Client) PutSettings(ctx context.Context, dir string, document any, opts
 	target := url.URL{Path: "/v2/settings" + CleanKey(dir), RawQuery: query.Encode()}
 	var result PutSettingsResult
 	if err := c.Call(ctx, http.MethodPut, target.String(), document, &result); err != nil {
-		return nil, explainMissing(err, "PUT /v2/settings needs witan 0.9.0 or later")
+		return nil, err
 	}
 	return &result, nil
 }

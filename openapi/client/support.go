@@ -15,7 +15,7 @@ var ErrNeedsWitan = errors.New("needs witan, and this endpoint is another server
 // witanPaths are the routes that etcd does not have.
 var witanPaths = []string{
 	"/v2/auth/unified", "/v2/auth/whoami", "/v2/backup", "/v2/batch", "/v2/events", "/v2/history", "/v2/search", "/v2/services", "/v2/stats/groups",
-	"/v2/changes", "/v2/forget", "/v2/undo", "/v2/barriers", "/v2/elections", "/v2/locks", "/v2/queues", "/v2/topics",
+	"/v2/changes", "/v2/forget", "/v2/undo", "/v2/settings", "/v2/barriers", "/v2/elections", "/v2/locks", "/v2/queues", "/v2/topics",
 }
 
 // missingRoute returns the witan-only route that a response reports as unknown, or "".

@@ -13,7 +13,7 @@ import (
 )
 
 // ErrTimeIgnored means that a server has responded to a read at a time with the present.
-var ErrTimeIgnored = errors.New("reading at a time needs witan 0.5.0 or later, and the endpoint that responded is older or another server; name only upgraded members, or give an index or a revision")
+var ErrTimeIgnored = errors.New("reading at a time needs witan, and the endpoint that responded is another server; give an index or a revision")
 
 // IndexAt returns the index that shows key, and all below it, as they were at a time. The key need not have existed.
 // With several groups the index holds only for the key's top-level directory. A zero time means now. Witan only.

@@ -71,14 +71,12 @@ func (c *Client) Undo(ctx context.Context, key string, index uint64, opts *UndoO
 		"skipChanged": {strconv.FormatBool(o.SkipChanged)},
 		"withoutTTL":  {strconv.FormatBool(o.WithoutTTL)},
 		"deleteAdded": {strconv.FormatBool(o.DeleteAdded)},
+		"partial":     {strconv.FormatBool(o.Partial)},
 		"encoding":    {"base64"},
-	}
-	if o.Partial { // 0.11.0 rejects the parameter
-		query.Set("partial", "true")
 	}
 	var result UndoResult
 	if err := c.callWithKey(ctx, http.MethodPost, "/v2/undo", key, query, &result); err != nil {
-		return nil, explainMissing(err, "/v2/undo needs a release of witan after 0.7.0")
+		return nil, err
 	}
 	if err := decodeChangedKeys(result.Changes); err != nil {
 		return nil, err

@@ -11,7 +11,6 @@ import (
 	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/internal/util/ctxtime"
-	"github.com/witan-kv/witan/openapi/client"
 )
 
 const (
@@ -127,9 +126,7 @@ func (g *registration) markDown(ctx context.Context, f *DownError) error {
 	body["reason"] = cmp.Or(service.ShortReason(f.Reason), "failed")
 	body["output"] = service.LastOutput(f.Output)
 	err := g.route.call(ctx, http.MethodPut, "/down", body)
-	e, responded := errors.AsType[*client.Error](err)
-	rejected := responded && e.Status == http.StatusBadRequest
-	if !rejected && !errors.Is(err, errNoRoute) {
+	if !errors.Is(err, errNoRoute) {
 		g.written = true
 		return err
 	}

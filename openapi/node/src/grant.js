@@ -122,8 +122,7 @@ async function recall(session, request, ttl) {
  */
 async function handBack(session, grant) {
   if (grant?.fields.job !== undefined) {
-    // A member of 0.11.0 rejects this parameter, and can only return the job with its attempt counted.
-    await session.release({ ...grant.release, query: { unused: true } }, grant.release);
+    await session.release({ ...grant.release, query: { unused: true } });
   } else if (grant) {
     await session.release(grant.release);
   }

@@ -193,15 +193,11 @@ export class Session {
   /**
    * Sends a DELETE, also while the client closes. It reports a failure, and then returns undefined.
    * @param {Request} request
-   * @param {Request} [fallback] It is sent if the member does not understand the request.
    * @returns {Promise<import("./response.js").Response | undefined>}
    */
-  async release(request, fallback) {
+  async release(request) {
     try {
       const response = await this.track(this.send(new Scope(), request, { timeout: this.releaseTimeout }));
-      if (response.status === 400 && fallback) {
-        return await this.release(fallback);
-      }
       if (response.status !== 404) {
         response.json();
       }

@@ -42,10 +42,8 @@ class Grant:
         """Releases a grant that the program has never received, which does not use up an attempt of a job."""
         request = self.release_request()
         if "job" in self.fields:
-            # A member of 0.11.0 rejects this parameter, and can only return the job with its attempt counted.
-            session.release(dataclasses.replace(request, query={"unused": True}), fallback=request)
-        else:
-            session.release(request)
+            request = dataclasses.replace(request, query={"unused": True})
+        session.release(request)
 
 
 class Acquisition:

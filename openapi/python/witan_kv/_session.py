@@ -187,15 +187,10 @@ class Session:
             return response
         raise failure
 
-    def release(self, request: Request, fallback: Request | None = None) -> Response | None:
-        """Sends a DELETE, also while the client closes. It reports a failure, and then returns None.
-
-        fallback is sent if the member does not understand the request.
-        """
+    def release(self, request: Request) -> Response | None:
+        """Sends a DELETE, also while the client closes. It reports a failure, and then returns None."""
         try:
             response = self.send(request, Scope(), self.release_timeout)
-            if response.status == 400 and fallback is not None:
-                return self.release(fallback)
             if response.status != 404:
                 response.json()
             return response

@@ -45,7 +45,7 @@ func get(ctx context.Context, app *cli.App, c *client.Client, path string, query
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode == http.StatusNotFound {
-		return cli.Failf(cli.ExitServer, "%s has no route %s; this command needs a member of witan 0.5.0 or later as its first endpoint", resp.Request.URL.Host, path)
+		return cli.Failf(cli.ExitServer, "%s has no route %s; this command needs a member of witan as its first endpoint", resp.Request.URL.Host, path)
 	}
 	if err := client.CheckResponse(resp); err != nil {
 		return err

@@ -106,7 +106,7 @@ func (u *undoer) verifyWhole(ctx context.Context, p *undo.Plan) error {
 	}
 	reason := "it has keys that witanctl cannot list with your roles"
 	if errors.Is(err, client.ErrNeedsWitan) {
-		reason = "you may not read all keys, and only witan after 0.7.0 can tell whether it has any that are hidden from you"
+		reason = "you may not read all keys, and only witan can tell whether it has any that are hidden from you"
 	} else if err != nil {
 		reason = "the server cannot tell whether it has keys that are hidden from you: " + cli.Message(err)
 	}

@@ -41,8 +41,7 @@ record Grant(String path, Fields fields, double ttl, double sent) {
     /** Releases a grant that the program has never received, which does not use up an attempt of a job. */
     void handBack(Session session) {
         if (fields.has("job")) {
-            // A member of 0.11.0 rejects this parameter, and can only return the job with its attempt counted.
-            session.release(settleRequest().with("unused", true), releaseRequest());
+            session.release(settleRequest().with("unused", true));
         } else {
             session.release(releaseRequest());
         }

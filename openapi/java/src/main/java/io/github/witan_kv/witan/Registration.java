@@ -124,14 +124,7 @@ public final class Registration implements AutoCloseable {
         if (Time.now() < nextReport) {
             return;
         }
-        Response response = session.send(downReport, within, timeout, Time.NEVER);
-        if (response.status() == 400) { // the message of an older member does not name the cause
-            WitanException error = response.error();
-            String message = "cannot show " + address + " as down, so it stays listed until its TTL ends: " + error.getMessage()
-                    + ". Check that all members run 0.12.0 or later";
-            throw new WitanException(message, error.status(), error.code(), -1);
-        }
-        response.json();
+        session.send(downReport, within, timeout, Time.NEVER).json();
         nextReport = Time.now() + DOWN_REPORT_SECONDS;
     }
 

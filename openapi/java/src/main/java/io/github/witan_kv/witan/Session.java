@@ -145,16 +145,8 @@ final class Session {
 
     /** Sends a DELETE, also while the client closes, and reports a failure. It returns true if the subject was gone before. */
     boolean release(Request request) {
-        return release(request, null);
-    }
-
-    /** Like release, but it sends fallback, unless that is null, if the member does not understand the request. */
-    boolean release(Request request, Request fallback) {
         try {
             Response response = sendCleanup(request);
-            if (response.status() == 400 && fallback != null) {
-                return release(fallback);
-            }
             if (response.status() == 404) {
                 return !response.repeated();
             }
