@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/treekey"
 )
@@ -86,7 +87,7 @@ func (s *Store) applyBatchOp(tx *txn, op *Command) Result {
 		}
 	}
 	if tx.batch.overLimit() {
-		r.Err = tx.reject(CodeInvalidField, fmt.Sprintf("the batch touches more than %d records or %d bytes, "+
+		r.Err = tx.reject(CodeInvalidField, fmt.Sprintf(apierror.PhraseBatchTooLarge+" %d records or %d bytes, "+
 			"with the values it replaces and the directories it makes or removes; split it", maxBatchRecords, maxBatchBytes))
 	}
 	return r

@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // readMaxStale is how long a member may be cut off from its quorum and still serve a read. It outlasts an election.
@@ -58,5 +60,5 @@ func isStale(err error) bool {
 	if err == nil || !IsTemporary(err) {
 		return false
 	}
-	return strings.Contains(err.Error(), "within maxStale")
+	return strings.Contains(err.Error(), apierror.PhraseStale)
 }

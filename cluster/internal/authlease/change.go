@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/v2auth"
 	"github.com/witan-kv/witan/cluster/v3auth"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // responseMargin is how long before a caller's deadline it is told who has not confirmed enabling.
@@ -118,7 +119,7 @@ func (l *Lease) change(ctx context.Context, c change) (before, after membership.
 	}
 	unconfirmed, err := l.awaitConfirmations(ctx, after.Version(), limit, before.Enabled())
 	if err == nil && enabling && len(unconfirmed) > 0 {
-		err = c.conflict(fmt.Sprintf("enabled, but not confirmed by %s. A member that is stopped enforces it "+
+		err = c.conflict(fmt.Sprintf(apierror.PhraseAuthUnconfirmed+" by %s. A member that is stopped enforces it "+
 			"when it starts. A member that runs and is cut off still serves its copy of the keys to everybody: reconnect it or stop it.",
 			strings.Join(unconfirmed, ", ")))
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/upgrade"
 	"github.com/witan-kv/witan/cluster/internal/v3group"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/store/v3kv"
 )
@@ -34,7 +35,7 @@ func (s *Set) AwaitV3() (*v3group.Group, error) {
 // noV3 returns the error of a member without the v3 group. While the cluster's version is too low no member
 // has it, and a client that repeated its write would only lose the cause.
 func noV3(s upgrade.Status) error {
-	cause := "etcdserver: the v3 API is not served yet: " + whyNoV3(s)
+	cause := "etcdserver: " + apierror.PhraseNoV3 + whyNoV3(s)
 	if s.Cluster >= formats.ClusterGroups {
 		return v3kv.Declined(cause, time.Second)
 	}
@@ -58,5 +59,5 @@ func whyNoV3(s upgrade.Status) string {
 	if len(waits) == 0 {
 		waits = []string{"the members have not agreed on it yet"}
 	}
-	return fmt.Sprintf("it needs cluster version %d, and %s", formats.ClusterGroups, strings.Join(waits, ", and "))
+	return fmt.Sprintf(apierror.PhraseVersionTooLow+" %d, and %s", formats.ClusterGroups, strings.Join(waits, ", and "))
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/witan-kv/witan/cluster/internal/groupid"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -65,7 +66,7 @@ func (k *Keyspace) routeBatch(ops []store.Command) (*Group, *store.Error) {
 		case first.IsRoot():
 			first = key
 		case !key.IsRoot() && k.Route(key) != k.Route(first):
-			cause := fmt.Sprintf("/%s and /%s are in different key groups, and a batch must stay in one; "+
+			cause := fmt.Sprintf("/%s and /%s "+apierror.PhraseSeveralGroups+", and a batch must stay in one; "+
 				"keys below one top-level directory always do", first.First(), key.First())
 			return nil, (&store.Error{Code: store.CodeInvalidField, Cause: cause}).AtOp(i)
 		}

@@ -68,8 +68,8 @@ func (f *Freshness) Require(ctx context.Context, maxStale time.Duration) (rechec
 		}
 	}
 	if asOf.Before(oldest) {
-		return time.Time{}, apierror.Newf(apierror.Unavailable, // the Go client recognizes "within maxStale"
-			"no quorum has confirmed this member's keys within maxStale (%v); ask another member%s", maxStale, f.Advice).Retry(time.Second)
+		return time.Time{}, apierror.Newf(apierror.Unavailable,
+			"no quorum has confirmed this member's keys "+apierror.PhraseStale+" (%v); ask another member%s", maxStale, f.Advice).Retry(time.Second)
 	}
 	return time.Now().Add(max(asOf.Sub(oldest)/2, MinRecheck)), nil
 }

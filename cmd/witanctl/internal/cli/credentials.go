@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/util/pemfile"
 )
 
@@ -41,7 +42,7 @@ func (a *App) hintOfPassword(err error) string {
 	variable, password := lookupEnv("password")
 	inherited := password != "" && owner != "" && owner != c.Username && !strings.Contains(c.Username, ":") &&
 		c.PasswordFile == "" && cmp.Or(c.Password, password) == password
-	if inherited && (strings.Contains(text, "(Insufficient credentials)") || strings.Contains(text, "authentication failed")) {
+	if inherited && (strings.Contains(text, "("+apierror.PhraseBadCredentials+")") || strings.Contains(text, "authentication failed")) {
 		return "the password was taken from " + variable + ", which is set for another user; unset it to be asked"
 	}
 	return ""

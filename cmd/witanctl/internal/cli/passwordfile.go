@@ -16,6 +16,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
 
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/util/ctxtime"
 	"github.com/witan-kv/witan/openapi/client"
 )
@@ -33,7 +34,7 @@ func (a *App) KeepRunning() { a.keepsRunning = true }
 
 // IsLoginRefused reports whether err means a wrong or missing password. Only witan tells that from a missing permission.
 func IsLoginRefused(err error) bool {
-	const refusal = "Insufficient credentials"
+	const refusal = apierror.PhraseBadCredentials
 	if e, ok := errors.AsType[*client.Error](err); ok {
 		return e.Status == http.StatusUnauthorized && (e.Cause == refusal || e.Message == refusal)
 	}

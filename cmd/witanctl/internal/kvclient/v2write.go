@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/undo"
 	"github.com/witan-kv/witan/openapi/client"
 )
@@ -89,9 +90,9 @@ func explainBatch(err error, ops []client.Op) error {
 	switch {
 	case !responded:
 		return err
-	case response.Code == client.ErrInvalidField && strings.Contains(response.Cause, "are in different key groups"):
+	case response.Code == client.ErrInvalidField && strings.Contains(response.Cause, apierror.PhraseSeveralGroups):
 		return ErrSeveralGroups
-	case response.Code == client.ErrInvalidField && strings.HasPrefix(response.Cause, "the batch touches more than"):
+	case response.Code == client.ErrInvalidField && strings.HasPrefix(response.Cause, apierror.PhraseBatchTooLarge):
 		return ErrTooLarge
 	case response.Op != nil && *response.Op < len(ops):
 		return explain(err, ops[*response.Op].Key)

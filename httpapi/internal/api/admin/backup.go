@@ -47,7 +47,7 @@ func AwaitQuorum(guard *access.Guard, next http.Handler) http.Handler {
 			guard.Fail(w, r, err)
 		case access.UsesOwnCopy(ctx) && !stale:
 			reply.RejectWithMessage(w, r, apierror.New(apierror.Unavailable,
-				"this member has no quorum; with stale=true it gives its own copy, which may lack acknowledged writes").Retry(time.Second))
+				"this member has no quorum; with "+apierror.PhraseOwnCopy+" it gives its own copy, which may lack acknowledged writes").Retry(time.Second))
 		default:
 			next.ServeHTTP(w, r.WithContext(ctx))
 		}

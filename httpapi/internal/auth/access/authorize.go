@@ -16,7 +16,7 @@ import (
 )
 
 // Denied returns the rejection of a caller who lacks a permission.
-func Denied() *apierror.Error { return apierror.New(apierror.Denied, "Insufficient credentials") }
+func Denied() *apierror.Error { return apierror.New(apierror.Denied, apierror.PhraseBadCredentials) }
 
 // Lacks is Denied for an action on a key, such as "read". It tells a user that the password was right. A guest
 // gets etcd's words, which ask for a login.

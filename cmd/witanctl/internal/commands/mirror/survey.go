@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -93,7 +94,7 @@ func (s *site) connect(ctx context.Context, app *cli.App, prefix string) {
 
 // lacksV3 recognizes a witan before v3, and one whose cluster is held at that version. Only the text tells the second from an outage.
 func lacksV3(err error) bool {
-	return err != nil && (cli.V3Code(err) == codes.Unimplemented || strings.Contains(err.Error(), "the v3 API is not served yet: it needs cluster version"))
+	return err != nil && (cli.V3Code(err) == codes.Unimplemented || strings.Contains(err.Error(), apierror.PhraseNoV3+apierror.PhraseVersionTooLow))
 }
 
 // isEtcd2 reports whether the side says that it is older than gRPC.

@@ -18,6 +18,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/snapfile"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/util/agefile"
 	"github.com/witan-kv/witan/internal/util/durable"
 	"github.com/witan-kv/witan/openapi/client"
@@ -178,7 +179,7 @@ func download(ctx context.Context, app *cli.App, c *client.Client, out io.Writer
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	resp, err := requestBackup(ctx, c, "/v2/backup")
-	if err != nil && strings.Contains(err.Error(), "stale=true") { // no endpoint has a quorum, and one offers its own copy
+	if err != nil && strings.Contains(err.Error(), apierror.PhraseOwnCopy) { // no endpoint has a quorum, and one offers its own copy
 		if !stale {
 			return info, errNoQuorum
 		}

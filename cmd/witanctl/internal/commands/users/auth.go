@@ -14,6 +14,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -71,7 +72,7 @@ func setAuth(app *cli.App, enabled bool, message string) func(*cobra.Command, []
 // isUnconfirmed reports whether err says that auth is enabled, though a member is down.
 func isUnconfirmed(err error) bool {
 	response, ok := errors.AsType[*client.Error](err)
-	return ok && response.Status == http.StatusConflict && strings.Contains(response.Message, "enabled, but not confirmed")
+	return ok && response.Status == http.StatusConflict && strings.Contains(response.Message, apierror.PhraseAuthUnconfirmed)
 }
 
 func authStatusCommand(app *cli.App) *cobra.Command {
