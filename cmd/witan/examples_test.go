@@ -26,7 +26,7 @@ func TestReadme(t *testing.T) {
 		t.Fatalf("found only %d examples", len(all))
 	}
 	all = append(all, example{command: "url=$W; witanctl set /production/shop/db/host db1", want: "db1"})
-	all = append(all, examples(t, "../../docs/guides/settings.md")...)
+	all = append(all, examples(t, "../../docs/settings.md")...)
 	p := startProcess(t, t.TempDir(), "--event-history", strconv.Itoa(agedtest.EventHistory))
 	agedtest.Start(t, agedtest.Options{URLs: []string{p.url}})
 	real := strings.NewReplacer("http://127.0.0.1:2379", p.url, "date +%T", "date +%FT%T%:z") // the test may run at midnight

@@ -2,7 +2,6 @@ package examples
 
 import (
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -28,10 +27,16 @@ func names(t *testing.T) []string {
 	return slices.DeleteFunc(strings.Fields(m[1]), func(name string) bool { return name == "spring" })
 }
 
-// guided returns the examples that have a guide. The page of mistaken-delete is run with the operators' pages.
-func guided(t *testing.T) []string {
-	t.Helper()
-	return slices.DeleteFunc(names(t), func(name string) bool { return name == "mistaken-delete" })
+// pages maps each page in docs to the examples that run its sh blocks. A block that no example runs is marked "shell".
+// The page of mistaken-delete is run with the operators' pages.
+var pages = map[string][]string{
+	"settings.md":                 {"settings"},
+	"guides/service-discovery.md": {"service-discovery"},
+	"guides/load-balancing.md":    {"load-balancing"},
+	"guides/coordination.md":      {"coordination"},
+	"guides/leader-election.md":   {"leader-election"},
+	"guides/locks-queues.md":      {"locks-queues"},
+	"guides/publish-subscribe.md": {"publish-subscribe"},
 }
 
 var (
@@ -51,61 +56,67 @@ func commands(page string) (lines []string) {
 	return lines
 }
 
-// Each line of a guide's sh blocks stands literally in its example, and so is run by TestE2EExamples.
-func TestGuidesQuoteTheirExamples(t *testing.T) {
-	guides, _ := filepath.Glob("../../docs/guides/*.md")
-	if len(guides) != len(guided(t)) {
-		t.Errorf("the guides are %q, but the Makefile has the examples %q", guides, names(t))
-	}
+// Each line of a page's sh blocks stands literally in one of its examples, and so is run by TestE2EExamples.
+func TestPagesQuoteTheirExamples(t *testing.T) {
 	index := read(t, "../../docs/README.md")
-	for _, name := range guided(t) {
-		t.Run(name, func(t *testing.T) {
-			start, guide := "make example NAME="+name, read(t, "../../docs/guides/"+name+".md")
-			if !strings.Contains(guide, start) || !strings.Contains(index, start) {
-				t.Errorf("the guide and docs/README.md must both show %q", start)
+	hasPage := map[string]bool{"mistaken-delete": true}
+	for page, examples := range pages {
+		t.Run(page, func(t *testing.T) {
+			text := read(t, "../../docs/"+page)
+			var scripts strings.Builder
+			for _, name := range examples {
+				hasPage[name] = true
+				if start := "make example NAME=" + name; !strings.Contains(text, start) || !strings.Contains(index, start) {
+					t.Errorf("the page and docs/README.md must both show %q", start)
+				}
+				scripts.WriteString(strings.ReplaceAll(read(t, name+".sh"), `'\''`, `'`))
 			}
-			quoted := commands(guide)
+			quoted := commands(text)
 			if len(quoted) == 0 {
-				t.Error("the guide has no commands")
+				t.Error("the page has no commands")
 			}
-			script := strings.ReplaceAll(read(t, name+".sh"), `'\''`, `'`)
 			for _, line := range quoted {
-				if !strings.Contains(script, line) {
-					t.Errorf("the guide has a command that %s.sh does not run: %s", name, line)
+				if !strings.Contains(scripts.String(), line) {
+					t.Errorf("the page has a command that none of %q runs: %s", examples, line)
 				}
 			}
 		})
 	}
+	for _, name := range names(t) {
+		if !hasPage[name] {
+			t.Errorf("the example %s has no page", name)
+		}
+	}
 }
 
-// A guide shows curl on the routes before witanctl, and never rebuilds a route from its keys.
-func TestGuidesBeginWithCurl(t *testing.T) {
+// A page shows curl on the routes before witanctl, and its scripts never rebuild a route from its keys.
+func TestPagesBeginWithCurl(t *testing.T) {
 	const uses = `(locks|elections|barriers|queues|topics|services)/`
 	route, rawKey := regexp.MustCompile(`(?s)curl .*/v2/`+uses), regexp.MustCompile(`/v2/keys/`+uses)
-	for _, name := range guided(t) {
-		if name == "settings" { // it begins with a whole file, which needs no route of its own
+	for page := range pages {
+		blocks := shellBlock.FindAllString(read(t, "../../docs/"+page), -1)
+		if key := rawKey.FindString(strings.Join(blocks, "")); key != "" {
+			t.Errorf("%s uses %s, for which there is a route", page, key)
+		}
+		switch page {
+		case "settings.md": // it has none of these routes
 			continue
+		case "guides/locks-queues.md": // a safe lock takes seven lines of bash, so witanctl comes first
+			blocks = blocks[1:]
 		}
-		guide := read(t, "../../docs/guides/"+name+".md")
-		if name == "locks-queues" { // a safe lock takes seven lines of bash, so witanctl comes first
-			guide = strings.Replace(guide, shellBlock.FindString(guide), "", 1)
-		}
-		if first := shellBlock.FindString(guide); !route.MatchString(first) || strings.Contains(first, "witanctl") {
-			t.Errorf("%s must begin with curl on the routes, but begins with:\n%s", name, first)
-		}
-		if key := rawKey.FindString(guide); key != "" {
-			t.Errorf("%s uses %s, for which there is a route", name, key)
+		if first := blocks[0]; !route.MatchString(first) || strings.Contains(first, "witanctl") {
+			t.Errorf("%s must begin with curl on the routes, but begins with:\n%s", page, first)
 		}
 	}
 }
 
 // A default nginx takes a member for dead when a request has waited there for 60 s.
-func TestGuidesLimitTheirWaits(t *testing.T) {
+func TestPagesLimitTheirWaits(t *testing.T) {
 	waits, limited := regexp.MustCompile(`\$(url|topic)/\S*(wait=true|barriers/)`), regexp.MustCompile(`&timeout=[13]0["&]`)
-	for _, name := range guided(t) {
-		for _, line := range commands(read(t, "../../docs/guides/"+name+".md")) {
+	for page := range pages {
+		for _, line := range commands(read(t, "../../docs/"+page)) {
 			if waits.MatchString(line) && !limited.MatchString(line) {
-				t.Errorf("%s waits without a timeout of 10 or 30 s: %s", name, line)
+				t.Errorf("%s waits without a timeout of 10 or 30 s: %s", page, line)
 			}
 		}
 	}

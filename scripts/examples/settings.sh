@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # Settings: a pipeline deploys a reviewed plan, and five programs follow it through a mistake and an outage.
-# docs/guides/settings.md is its guide.
+# docs/settings.md is its guide.
 source "$(dirname "$0")/lib.sh"
 need curl curl jq jq python3 python3 node nodejs
 
 # block LANGUAGE prints the guide's code in that language.
-block() { sed -n '/^```'"$1"'$/,/^```$/{/^```/!p}' "$_here/../../docs/guides/settings.md"; }
+block() { sed -n '/^```'"$1"'$/,/^```$/{/^```/!p}' "$_here/../../docs/settings.md"; }
 block yaml | sed '/^debug/q' >base.yaml
 block yaml | sed '1,/^debug/d' >production.yaml
 block python >follow.py

@@ -38,7 +38,7 @@ type settingsRequest struct {
 }
 
 // handleSettings responds with all values below a directory, and first waits for them to differ from a view if the
-// client asks for that (docs/guides/settings.md). A PUT writes them.
+// client asks for that (docs/settings.md). A PUT writes them.
 func (s *Server) handleSettings(w http.ResponseWriter, r *http.Request) {
 	w.Header()[reply.HeaderClusterID] = s.config.ClusterID
 	w.Header()["Cache-Control"] = noStore // the URL with a view comes back whenever the values do

@@ -19,7 +19,7 @@ import (
 // is repeated in every key below it.
 const maxDocumentBytes = 2 * maxSettingsBytes
 
-// wholeFileAdvice names the way that changes nothing in a document (docs/guides/settings.md).
+// wholeFileAdvice names the way that changes nothing in a document (docs/settings.md).
 const wholeFileAdvice = "to keep a file as it is, store it in one key with PUT /v2/keys/KEY?raw=true"
 
 // settingsDocument is the nodes that a PUT asks for, with all directories between them and its own.
