@@ -23,7 +23,7 @@ func (f Findings) WithServices(l service.Listing) Findings {
 			`If these keys are settings, do nothing. If one is a service instance, attach a lease to it or set its value to {"address":"HOST:PORT"}. GET /v2/services lists these keys as "skipped".`)
 	}
 	if l.HidesV3() {
-		f.add(Note, service.HiddenV3, `If you register instances in v3, see docs/services.md, "Both APIs".`)
+		f.add(Note, service.HiddenV3, `If you register instances in v3, see docs/v2-or-v3.md, "Services in v3".`)
 	}
 	skipped, rest := firstFew(mistakes)
 	for _, s := range skipped {
@@ -32,7 +32,7 @@ func (f Findings) WithServices(l service.Listing) Findings {
 			entry = "v3 entry"
 		}
 		if s.API != "" && strings.TrimSuffix(s.Key, "/") == service.Dir {
-			advice = `To learn which keys are published as services, see "When one API is open" in docs/services.md.`
+			advice = `To learn which keys are published as services, see "When one API is open" in docs/v2-or-v3.md.`
 		}
 		f.add(Warning, fmt.Sprintf("the %s %s is left out of the services: %s", entry, shell.Printable(s.Key), shell.Printable(s.Explanation())), advice)
 	}

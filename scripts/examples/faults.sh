@@ -6,10 +6,10 @@
 source "$(dirname "$0")/lib.sh"
 need curl curl jq jq nginx nginx
 
-# copy NAME GUIDE TEXT makes the program NAME from the guide's first sh block that has the text.
+# copy NAME PAGE TEXT makes the program NAME from the page's first sh block that has the text.
 copy() {
   awk -v text="$3" '/^```/ { if (sh && index(block, text)) { printf "%s", block; found = 1; exit }; sh = /sh$/; block = ""; next }
-    { block = block $0 "\n" } END { exit !found }' "$_here/../../docs/guides/$2.md" | program "$1" || fail "$2.md has no script with $3"
+    { block = block $0 "\n" } END { exit !found }' "$_here/../../docs/$2.md" | program "$1" || fail "$2.md has no script with $3"
 }
 
 # copy_example NAME EXAMPLE makes the program NAME as the example does, for a guide that only links to it.
@@ -18,16 +18,16 @@ copy_example() {
     END { exit !found }' "$_here/$2.sh" | program "$1" || fail "$2.sh has no program $1"
 }
 
-copy nightly locks-queues /v2/locks/nightly
+copy nightly guides/locks-queues /v2/locks/nightly
 copy_example worker locks-queues
-copy producer locks-queues @letter
+copy producer guides/locks-queues @letter
 # The guide to elections tells its readers to adapt the script for a lock in this way.
 sed '1d; s|locks/nightly|elections/scheduler|; s|-X POST|& -d "$HOSTNAME"|; s|\./report|./scheduler|' nightly | program candidate
 copy_example deploy coordination
-copy operator coordination name=operator
-copy billing publish-subscribe ./bill
-copy publisher publish-subscribe Idempotency-Key
-copy announce service-discovery 'while true'
+copy operator guides/coordination name=operator
+copy billing guides/publish-subscribe ./bill
+copy publisher guides/publish-subscribe Idempotency-Key
+copy announce services 'while true'
 sed -i '/ -d /d' producer # only the line with an Idempotency-Key retries
 export version=v2 ETCD_WATCH_VALUE=v2 web3=$net.13:80
 

@@ -31,8 +31,9 @@ func names(t *testing.T) []string {
 // The page of mistaken-delete is run with the operators' pages.
 var pages = map[string][]string{
 	"settings.md":                 {"settings"},
-	"guides/service-discovery.md": {"service-discovery"},
-	"guides/load-balancing.md":    {"load-balancing"},
+	"templates.md":                {"load-balancing"},
+	"services.md":                 {"service-discovery", "load-balancing"},
+	"dns.md":                      {"service-discovery"},
 	"guides/coordination.md":      {"coordination"},
 	"guides/leader-election.md":   {"leader-election"},
 	"guides/locks-queues.md":      {"locks-queues"},
@@ -99,7 +100,7 @@ func TestPagesBeginWithCurl(t *testing.T) {
 			t.Errorf("%s uses %s, for which there is a route", page, key)
 		}
 		switch page {
-		case "settings.md": // it has none of these routes
+		case "settings.md", "templates.md", "dns.md": // they have none of these routes
 			continue
 		case "guides/locks-queues.md": // a safe lock takes seven lines of bash, so witanctl comes first
 			blocks = blocks[1:]

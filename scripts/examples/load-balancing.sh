@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Load balancing (docs/guides/load-balancing.md): HAProxy follows witan's DNS, and
+# Load balancing (docs/services.md): HAProxy follows witan's DNS, and
 # nginx a template, while back ends join, change their weight, drain and leave.
 # shellcheck disable=SC2034 # the commands use these variables
 source "$(dirname "$0")/lib.sh"

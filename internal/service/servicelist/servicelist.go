@@ -1,5 +1,5 @@
 // Package servicelist is the client of /v2/services. Only that route has the instances of both APIs, and
-// knows which of them count (docs/services.md, "Both APIs").
+// knows which of them count (docs/v2-or-v3.md, "Services in v3").
 package servicelist
 
 import (

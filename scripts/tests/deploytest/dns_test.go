@@ -122,7 +122,7 @@ func useResolver(t *testing.T, address string) {
 	}
 }
 
-// TestLongHAProxyBesideACutOffMember runs the configuration of docs/guides/load-balancing.md as it stands.
+// TestLongHAProxyBesideACutOffMember runs the configuration of docs/dns.md as it stands.
 func TestLongHAProxyBesideACutOffMember(t *testing.T) {
 	need(t, "haproxy and dig", "sh", "-c", "command -v haproxy && command -v dig")
 	isolated(t, installWitan, func(t *testing.T, dir string) {
@@ -138,7 +138,7 @@ func TestLongHAProxyBesideACutOffMember(t *testing.T) {
 		register(t, majority, "web/a", "127.0.0.1:1") // where nothing listens
 		awaitOutput(t, "dig @10.0.0.1 -p 8600 +short web.service.witan", "127.0.0.1")
 		config := "defaults\n mode http\n retries 0\n timeout connect 1m\n timeout client 1m\n timeout server 1m\n" +
-			"frontend front\n bind 127.0.0.1:8080\n default_backend web\n" + codeBlocks(t, "guides/load-balancing.md", "HAProxy, by DNS")[0]
+			"frontend front\n bind 127.0.0.1:8080\n default_backend web\n" + codeBlocks(t, "dns.md", "HAProxy")[0]
 		must(t, os.WriteFile("/run/haproxy.cfg", []byte(config), 0o600))
 		launch.ForTest(t, exec.Command("haproxy", "-db", "-f", "/run/haproxy.cfg"))
 

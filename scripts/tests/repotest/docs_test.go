@@ -130,6 +130,9 @@ func TestCitedFilesExist(t *testing.T) {
 func TestIndexLinksToEveryPage(t *testing.T) {
 	index := read(t, "docs/README.md")
 	for _, name := range files(t, ".md") {
+		if strings.HasPrefix(read(t, name), "# Moved\n") { // it only keeps a name that a release cites
+			continue
+		}
 		if page, ok := strings.CutPrefix(name, "docs/"); ok && page != "README.md" && !strings.Contains(index, "]("+page+")") {
 			t.Errorf("docs/README.md does not link to %s", page)
 		}

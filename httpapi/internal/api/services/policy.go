@@ -20,7 +20,7 @@ import (
 )
 
 // Policy decides whether keys that anybody may write are instances, while the other API's keys need a user
-// (docs/services.md, "When one API is open"). They are, unless the cluster keeps services in the guarded API.
+// (docs/v2-or-v3.md, "When one API is open"). They are, unless the cluster keeps services in the guarded API.
 //
 // Invariant: the evidence for that is replicated, and cannot be changed through the open API. If it cannot be read,
 // the services are protected. It outlasts an instance that can expire, or a crash would hand the service to anybody.
