@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Notification and coordination: five agents roll out a change, two at a time, and
-# only when all are ready. docs/guides/coordination.md is its guide.
+# only when all are ready. docs/coordination.md explains it.
 source "$(dirname "$0")/lib.sh"
 need curl curl jq jq
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the scripts of the guides, cut from their pages or examples, while something goes wrong:
+# Runs the scripts of the manual, cut from their pages or examples, while something goes wrong:
 #   faults.sh idle   nothing happens for longer than a default nginx waits
 #   faults.sh away   the work outlasts its TTL, and the member or nginx is away for some seconds
 #   faults.sh lost   the leases are taken away, the scripts are stopped, and the member stays away
@@ -12,21 +12,21 @@ copy() {
     { block = block $0 "\n" } END { exit !found }' "$_here/../../docs/$2.md" | program "$1" || fail "$2.md has no script with $3"
 }
 
-# copy_example NAME EXAMPLE makes the program NAME as the example does, for a guide that only links to it.
+# copy_example NAME EXAMPLE makes the program NAME as the example does, for a page that only links to it.
 copy_example() {
   awk -v first="program $1 <<'END'" 'found && $0 == "END" { exit } found { print } $0 == first { found = 1 }
     END { exit !found }' "$_here/$2.sh" | program "$1" || fail "$2.sh has no program $1"
 }
 
-copy nightly guides/locks-queues /v2/locks/nightly
+copy nightly coordination /v2/locks/nightly
 copy_example worker locks-queues
-copy producer guides/locks-queues @letter
-# The guide to elections tells its readers to adapt the script for a lock in this way.
+copy producer queues @letter
+# The section on elections tells its readers to adapt the script for a lock in this way.
 sed '1d; s|locks/nightly|elections/scheduler|; s|-X POST|& -d "$HOSTNAME"|; s|\./report|./scheduler|' nightly | program candidate
 copy_example deploy coordination
-copy operator guides/coordination name=operator
-copy billing guides/publish-subscribe ./bill
-copy publisher guides/publish-subscribe Idempotency-Key
+copy operator coordination name=operator
+copy billing pubsub ./bill
+copy publisher pubsub Idempotency-Key
 copy announce services 'while true'
 sed -i '/ -d /d' producer # only the line with an Idempotency-Key retries
 export version=v2 ETCD_WATCH_VALUE=v2 web3=$net.13:80

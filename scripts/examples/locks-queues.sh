@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Locks and queues: two workers share jobs, of which one loses its worker and one always
-# fails; then a lock's holder writes too late. docs/guides/locks-queues.md is its guide.
+# fails; then a lock's holder writes too late. docs/queues.md and docs/coordination.md explain it.
 source "$(dirname "$0")/lib.sh"
 need curl curl jq jq
 

@@ -30,14 +30,13 @@ func names(t *testing.T) []string {
 // pages maps each page in docs to the examples that run its sh blocks. A block that no example runs is marked "shell".
 // The page of mistaken-delete is run with the operators' pages.
 var pages = map[string][]string{
-	"settings.md":                 {"settings"},
-	"templates.md":                {"load-balancing"},
-	"services.md":                 {"service-discovery", "load-balancing"},
-	"dns.md":                      {"service-discovery"},
-	"guides/coordination.md":      {"coordination"},
-	"guides/leader-election.md":   {"leader-election"},
-	"guides/locks-queues.md":      {"locks-queues"},
-	"guides/publish-subscribe.md": {"publish-subscribe"},
+	"settings.md":     {"settings"},
+	"templates.md":    {"load-balancing"},
+	"services.md":     {"service-discovery", "load-balancing"},
+	"dns.md":          {"service-discovery"},
+	"coordination.md": {"locks-queues", "leader-election", "coordination"},
+	"queues.md":       {"locks-queues"},
+	"pubsub.md":       {"publish-subscribe"},
 }
 
 var (
@@ -102,7 +101,7 @@ func TestPagesBeginWithCurl(t *testing.T) {
 		switch page {
 		case "settings.md", "templates.md", "dns.md": // they have none of these routes
 			continue
-		case "guides/locks-queues.md": // a safe lock takes seven lines of bash, so witanctl comes first
+		case "coordination.md", "queues.md": // a safe lock or worker takes at least seven lines of bash, so witanctl comes first
 			blocks = blocks[1:]
 		}
 		if first := blocks[0]; !route.MatchString(first) || strings.Contains(first, "witanctl") {
