@@ -102,13 +102,13 @@ func requestDeviations() []deviation {
 		why:   "a write whose path has . or .. as a segment is refused with 209; etcd redirects",
 		amend: amendDots,
 	}, {
-		name: "connect", where: "docs/internals/v2-contract.md §8.1",
+		name: "connect", where: "docs/differences.md",
 		why: "the connection ends after a refused CONNECT, since the bytes behind it may be meant for the tunnel; etcd reads them as a request",
 		explains: func(x *exchange, d difference) bool {
 			return x.reqs[left].method == "CONNECT" && d.class == "connection"
 		},
 	}, {
-		name: "two-lengths", where: "docs/internals/v2-contract.md §8.1",
+		name: "two-lengths", where: "docs/differences.md",
 		why:   "a request with both Content-Length and Transfer-Encoding is refused, since a proxy may go by the other one; etcd goes by the second",
 		amend: amendLengths,
 	}, {
@@ -309,19 +309,19 @@ func responseDeviations() []deviation {
 			return d.class == "header:Transfer-Encoding" && l.chunked && r.length > 2048
 		},
 	}, {
-		name: "long-body", where: "docs/internals/v2-contract.md §8.1",
+		name: "long-body", where: "docs/differences.md",
 		why: "a body that is too long is refused before anything else, by member and gateway alike: without the cluster's id, and the connection ends",
 		explains: func(x *exchange, d difference) bool {
 			return (d.class == "header:X-Etcd-Cluster-Id" || d.class == "connection") && strings.Contains(string(x.responses[right].body), `"http: POST too large"`)
 		},
 	}, {
-		name: "head", where: "docs/internals/v2-contract.md §8.1",
+		name: "head", where: "docs/differences.md",
 		why: "there is a HEAD wherever there is a GET, for those who check whether a member is there; etcd answers 405",
 		explains: func(x *exchange, _ difference) bool {
 			return x.reqs[left].method == "HEAD" && x.responses[left].status == 405 && x.responses[right].status != 405
 		},
 	}, {
-		name: "index", where: "docs/internals/v2-contract.md §8.1",
+		name: "index", where: "docs/differences.md",
 		why: "GET / names the main paths, and other methods there get 405; etcd answers 404",
 		explains: func(x *exchange, _ difference) bool {
 			return x.reqs[left].path() == "/" && x.responses[left].status == 404 && (x.responses[right].status == 200 || x.responses[right].status == 405)
@@ -333,7 +333,7 @@ func responseDeviations() []deviation {
 			return d.class == "body:cause" && errorCode(x.responses[left]) == 202 && strings.Contains(string(x.responses[right].body), "is too large")
 		},
 	}, {
-		name: "etag", where: "docs/internals/v2-contract.md §8.1",
+		name: "etag", where: "docs/differences.md",
 		why: "a read of a key has its modifiedIndex as ETag, for conditional requests, and is not to be cached while its ttl counts down",
 		explains: func(x *exchange, d difference) bool {
 			l, r := x.responses[left], x.responses[right]
@@ -341,7 +341,7 @@ func responseDeviations() []deviation {
 			return ours && l.header.Get("Etag") == "" && r.header.Get("Etag") != "" && r.status == 200
 		},
 	}, {
-		name: "unbuffered", where: "docs/internals/v2-contract.md §8.1",
+		name: "unbuffered", where: "docs/differences.md",
 		why: "the head of a watch asks reverse proxies not to hold events back",
 		explains: func(x *exchange, d difference) bool {
 			return d.class == "header:X-Accel-Buffering" && x.responses[right].header.Get("X-Accel-Buffering") == "no"

@@ -201,26 +201,23 @@ func TestWatchDeviations(t *testing.T) {
 	}
 }
 
-// TestDifferencesPage checks that the page for users, or a contract that it links to for the rare cases,
-// marks a row with the name of each deviation, and with no other name.
+// TestDifferencesPage checks that the page for users marks a row with the name of each deviation, and with no other name.
 func TestDifferencesPage(t *testing.T) {
-	marked := make(map[string]string)
-	for _, name := range []string{"docs/differences.md", "docs/internals/v2-contract.md", "docs/internals/v3-contract.md"} {
-		page, err := os.ReadFile("../../" + name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, m := range regexp.MustCompile(`<!--([a-z0-9-]+)-->`).FindAllStringSubmatch(string(page), -1) {
-			marked[m[1]] = name
-		}
+	page, err := os.ReadFile("../../docs/differences.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	marked := make(map[string]bool)
+	for _, m := range regexp.MustCompile(`<!--([a-z0-9-]+)-->`).FindAllStringSubmatch(string(page), -1) {
+		marked[m[1]] = true
 	}
 	for _, d := range append(deviations(), deviationsV3()...) {
-		if marked[d.name] == "" {
+		if !marked[d.name] {
 			t.Errorf("docs/differences.md has no row marked <!--%s-->: %s", d.name, d.why)
 		}
 		delete(marked, d.name)
 	}
-	for name, page := range marked {
-		t.Errorf("%s marks a row with %s, which is not a deviation", page, name)
+	for name := range marked {
+		t.Errorf("docs/differences.md marks a row with %s, which is not a deviation", name)
 	}
 }

@@ -58,7 +58,7 @@ func deviationsV3() []deviation {
 		why:   "the members, their status and alarms, and whether auth is enabled are shown without a valid token",
 		after: acceptPublicResponse,
 	}, {
-		name: "v3-caller-first", where: "docs/internals/v3-contract.md §16",
+		name: "v3-caller-first", where: "docs/differences.md",
 		why:   "the caller is checked before the request; etcd first refuses a malformed one, and lets everybody make an empty transaction",
 		after: acceptEarlyRejection,
 	}, {
@@ -66,7 +66,7 @@ func deviationsV3() []deviation {
 		why:   "a lock or an election that auth refuses has the code of that refusal; etcd's is Unknown",
 		after: acceptCodeOfLock,
 	}, {
-		name: "v3-long-password", where: "docs/internals/v3-contract.md §16",
+		name: "v3-long-password", where: "docs/differences.md",
 		why:   "a password that bcrypt cannot take is an invalid argument; etcd passes on the library's error",
 		after: acceptRejectionOfPassword,
 	}}

@@ -27,7 +27,7 @@ type client struct {
 type gap struct {
 	outcome string // in place of the story's
 	reason  string
-	// onlyOnEtcd says that the step must pass on witan. docs/internals/v3-contract.md §16 lists the difference.
+	// onlyOnEtcd says that the step must pass on witan. docs/differences.md lists the difference.
 	onlyOnEtcd bool
 }
 

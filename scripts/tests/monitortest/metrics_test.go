@@ -56,9 +56,8 @@ func TestMetrics(t *testing.T) {
 
 func expectDocumented(t *testing.T, metrics string) {
 	t.Helper()
-	pages := map[string]string{"witan": "docs/monitoring.md", "etcd": "httpapi/DESIGN.md"}
-	for _, name := range regexp.MustCompile(`# TYPE ((witan|etcd)_\w+)`).FindAllStringSubmatch(metrics, -1) {
-		page := pages[name[2]]
+	const page = "docs/monitoring.md"
+	for _, name := range regexp.MustCompile(`# TYPE ((?:witan|etcd)_\w+)`).FindAllStringSubmatch(metrics, -1) {
 		if !strings.Contains(readFile(t, page), "`"+strings.Replace(name[1], "_debugging_store", "_store", 1)+"`") {
 			t.Errorf("%s lacks %s", page, name[1])
 		}
