@@ -139,6 +139,21 @@ func TestIndexLinksToEveryPage(t *testing.T) {
 	}
 }
 
+// A rule that users need belongs in the manual, because only the manual is promised. Measurements may be linked.
+func TestManualNeedsNoDesignPage(t *testing.T) {
+	link := regexp.MustCompile(`\]\(([\w./-]*(?:internals/[\w-]+|DESIGN|DETAILS|IDENTITY)\.md)`)
+	for _, name := range files(t, ".md") {
+		if path.Dir(name) != "docs" || name == "docs/README.md" {
+			continue
+		}
+		for _, m := range link.FindAllStringSubmatch(read(t, name), -1) {
+			if m[1] != "internals/benchmarks.md" {
+				t.Errorf("%s links to the design page %s: move the rule into the manual, or remove the link", name, m[1])
+			}
+		}
+	}
+}
+
 // TestLinkedHeadingsExist checks links such as page.md#heading.
 func TestLinkedHeadingsExist(t *testing.T) {
 	link := regexp.MustCompile(`\]\(([\w./-]+\.md)?#([\w-]+)\)`)
