@@ -23,7 +23,7 @@ witan: at its next start, also after a crash or a reboot. Make a backup now.
 witan: To keep the way back open, add this line BEFORE the restart,
 witan: to $files:
 witan:   WITAN_MAX_CLUSTER_VERSION=5
-witan: See "Go back" in /usr/share/doc/witan/upgrade.md.
+witan: See "Prepare for a downgrade" in /usr/share/doc/witan/upgrade-older.md.
 END
   ;;
 esac

@@ -17,18 +17,20 @@ var headlineSources = []struct {
 	section string
 	header  []string
 }{
-	{typicalPlain, []string{"witan, REST", "etcd 3.4", "ratio"}},
-	{typicalName, []string{"witan, v3", "etcd 3.7", "ratio"}},
+	{typicalPlain, []string{"witan, v2", "etcd 3.4, v2"}},
+	{typicalName, []string{"witan, v3", "etcd 3.7, v3"}},
 }
 
-// headlineRows are the rows that readmeFile shows: CPU, disk, memory and latency.
-var headlineRows = []string{
-	"CPU of all members, share of a core",
-	"written a second, per member",
-	"resident memory per member",
-	"anonymous memory per member",
-	"from a put to its watcher, p50",
+// headlineRows maps the rows that readmeFile shows to their names there, which must need no glossary.
+var headlineRows = map[string]string{
+	"CPU of all members, share of a core": "CPU of all members, share of a core",
+	"written a second, per member":        "disk writes per member and second",
+	"resident memory per member":          "memory per member",
+	"from a put to its watcher, p50":      "median time until a watcher sees a write",
 }
+
+// sourceColumns counts the cells of a row in reportFile: its name, witan, etcd and their ratio.
+const sourceColumns = 4
 
 // writeHeadline builds the table of readmeFile from reportFile, because one run measures only one API.
 func writeHeadline() error {
@@ -47,16 +49,23 @@ func writeHeadline() error {
 				joined.add(row[0])
 			}
 		}
-		fits := func(row, other []string) bool { return row[0] == other[0] && len(row) == 1+len(source.header) }
+		fits := func(row, other []string) bool { return row[0] == other[0] && len(row) == sourceColumns }
 		if !slices.EqualFunc(rows, joined.rows, fits) {
 			return fmt.Errorf("%s is unchanged, because the table %q has other rows or servers; measure it again", readmeFile, source.section)
 		}
 		joined.header = append(joined.header, source.header...)
 		for i, row := range rows {
-			joined.rows[i] = append(joined.rows[i], row[1:]...)
+			witan, etcd, ratio := row[1], row[2], row[3]
+			if strings.HasPrefix(ratio, "**") { // witan is worse
+				etcd = "**" + etcd + "**"
+			}
+			joined.rows[i] = append(joined.rows[i], witan, etcd)
 		}
 	}
-	joined.rows = slices.DeleteFunc(joined.rows, func(row []string) bool { return !slices.Contains(headlineRows, row[0]) })
+	joined.rows = slices.DeleteFunc(joined.rows, func(row []string) bool { return headlineRows[row[0]] == "" })
+	for _, row := range joined.rows {
+		row[0] = headlineRows[row[0]]
+	}
 	var text strings.Builder
 	joined.markdown(&text)
 	return replaceSection(readmeFile, typicalHeadline, text.String())

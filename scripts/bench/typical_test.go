@@ -113,7 +113,7 @@ func TestHeadlineShowsBothAPIs(t *testing.T) {
 		}
 	}
 	got, err := os.ReadFile(readmeFile)
-	if !strings.Contains(string(got), "share of a core | 3.0 % | 2.0 % | **1.50** | 1.0 % | 2.0 % | 0.50 |\n") {
+	if !strings.Contains(string(got), "share of a core | 3.0 % | **2.0 %** | 1.0 % | 2.0 % |\n") {
 		t.Errorf("%s%v", got, err)
 	}
 	if rows := rowsOf(string(got), typicalHeadline); len(rows) != len(headlineRows) {
