@@ -130,8 +130,26 @@ func TestCitedFilesExist(t *testing.T) {
 func TestIndexLinksToEveryPage(t *testing.T) {
 	index := read(t, "docs/README.md")
 	for _, name := range files(t, ".md") {
+		if strings.HasPrefix(read(t, name), "# Moved\n") { // it only keeps a name that a release cites
+			continue
+		}
 		if page, ok := strings.CutPrefix(name, "docs/"); ok && page != "README.md" && !strings.Contains(index, "]("+page+")") {
 			t.Errorf("docs/README.md does not link to %s", page)
+		}
+	}
+}
+
+// A rule that users need belongs in the manual, because only the manual is promised. Measurements may be linked.
+func TestManualNeedsNoDesignPage(t *testing.T) {
+	link := regexp.MustCompile(`\]\(([\w./-]*(?:internals/[\w-]+|DESIGN|DETAILS|IDENTITY)\.md)`)
+	for _, name := range files(t, ".md") {
+		if path.Dir(name) != "docs" || name == "docs/README.md" {
+			continue
+		}
+		for _, m := range link.FindAllStringSubmatch(read(t, name), -1) {
+			if m[1] != "internals/benchmarks.md" {
+				t.Errorf("%s links to the design page %s: move the rule into the manual, or remove the link", name, m[1])
+			}
 		}
 	}
 }
