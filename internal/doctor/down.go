@@ -35,8 +35,8 @@ func (f *Findings) addEmpty(l service.Listing) {
 	empty, rest := firstFew(empty)
 	for _, s := range empty {
 		f.add(Note, fmt.Sprintf("the service %s has no instance", shell.Printable(s.Name)),
-			fmt.Sprintf("Start its instances, or the witanctl register that lists them. If the service is retired, run witanctl put %s yes.",
-				shell.Quote(service.Dir+"/_retired/"+s.Name)))
+			fmt.Sprintf("Start its instances, or the witanctl register that lists them. If the service is retired, run witanctl rmdir %s, or in v3, witanctl put %s yes.",
+				shell.Quote(service.Dir+"/"+s.Name), shell.Quote(service.Dir+"/_retired/"+s.Name)))
 	}
 	if rest > 0 {
 		f.add(Note, fmt.Sprintf("%d more services have no instance", rest), "Run witanctl services.")
