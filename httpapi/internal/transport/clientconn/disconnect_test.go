@@ -37,7 +37,8 @@ func TestDisconnectCancelsOnlySlowRequests(t *testing.T) {
 		begun := time.Now()
 		defer CancelOnDisconnect(r)()
 		<-r.Context().Done()
-		if took := time.Since(begun); took < slowRequest || took > 2*slowRequest {
+		const beat = 100 * time.Millisecond // by which each tick may be late
+		if took := time.Since(begun); took < slowRequest || took > 2*(slowRequest+beat) {
 			t.Errorf("canceled after %v", took)
 		}
 	})
