@@ -8,10 +8,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
-	"strings"
 	"unicode/utf8"
-
-	"go.yaml.in/yaml/v4"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/internal/formats"
@@ -24,13 +21,13 @@ var dumpKinds = [...]struct{ format, last string }{V2: {formats.Dump, "index"}, 
 
 // DumpNode is a node in a dump.
 type DumpNode struct {
-	Key         string `json:"key" yaml:"key"`
-	KeyEncoding string `json:"keyEncoding,omitempty" yaml:"keyEncoding,omitempty"`
-	Dir         bool   `json:"dir,omitempty" yaml:"dir,omitempty"`
-	Value       string `json:"value,omitempty" yaml:"value,omitempty"`
-	Encoding    string `json:"encoding,omitempty" yaml:"encoding,omitempty"`
-	Lease       string `json:"lease,omitempty" yaml:"lease,omitempty"`
-	TTL         int64  `json:"ttl,omitempty" yaml:"ttl,omitempty"`
+	Key         string `json:"key"`
+	KeyEncoding string `json:"keyEncoding,omitempty"`
+	Dir         bool   `json:"dir,omitempty"`
+	Value       string `json:"value,omitempty"`
+	Encoding    string `json:"encoding,omitempty"`
+	Lease       string `json:"lease,omitempty"`
+	TTL         int64  `json:"ttl,omitempty"`
 }
 
 // DumpOf returns a node as a dump spells it.
@@ -99,7 +96,7 @@ func optional(format, field string) string {
 // Add writes one node.
 func (w *DumpWriter) Add(n Node) error {
 	if w.yaml {
-		_, err := w.out.Write(yamlItem(DumpOf(n)))
+		_, err := w.out.Write(appendYAMLItem(w.out.AvailableBuffer(), DumpOf(n)))
 		return err
 	}
 	_, err := fmt.Fprintf(w.out, "%s\n  %s", w.separator, JSON(&n))
@@ -115,20 +112,6 @@ func (w *DumpWriter) Finish(index uint64) error {
 		fmt.Fprintf(w.out, "\n],%q:%d}\n", w.last, index)
 	}
 	return w.out.Flush()
-}
-
-// yamlItem encodes a node as a list item. The library's block style is easier
-// to read, but does not keep all white space, so it is used only if it reads
-// back the same and has no control character.
-func yamlItem(n DumpNode) []byte {
-	var back []DumpNode
-	item, err := yaml.Marshal([]DumpNode{n})
-	if err == nil && yaml.Unmarshal(item, &back) == nil && len(back) == 1 && back[0] == n &&
-		!strings.ContainsAny(n.Key+n.Value, "\u0085\u2028\u2029") && !bytes.HasSuffix(item, []byte("\n...\n")) && cli.Escape(string(item)) == string(item) {
-		return item
-	}
-	return fmt.Appendf(nil, "- {key: %q, dir: %t, value: %q, encoding: %q, ttl: %d%s%s}\n", n.Key, n.Dir, n.Value, n.Encoding, n.TTL,
-		optional(", keyEncoding: %s", n.KeyEncoding), optional(", lease: %q", n.Lease))
 }
 
 // compactJSON leaves <, > and & readable, and no control character.
