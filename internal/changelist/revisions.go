@@ -55,6 +55,7 @@ type Revisions struct {
 	page    Page
 	rows    map[uint64]*Row
 	counts  map[string]int // changes by key
+	totals  map[string]int // the same in the whole history, for some keys; see Fill
 	bytes   int
 	pruneAt int // the number of rows at which those of busy keys are dropped next
 }
@@ -94,6 +95,9 @@ func (l *Revisions) Add(revision uint64, e Edit) {
 	l.counts[e.Key]++
 }
 
+// IsEmpty reports whether no edit that matters has been added.
+func (l *Revisions) IsEmpty() bool { return l.rows == nil }
+
 func (l *Revisions) isFull() bool { return l.MaxBytes > 0 && l.bytes > l.MaxBytes }
 
 func (l *Revisions) oldestFirst() []uint64 { return slices.Sorted(maps.Keys(l.rows)) }
@@ -109,16 +113,28 @@ func (l *Revisions) dropOldest() {
 	}
 }
 
+// isExempt reports whether a key is listed however often it changes.
+func (l *Revisions) isExempt(key string) bool { return l.Query.All || key == l.Root }
+
+// isCalm reports whether the key of an edit is not known to be busy.
+func (l *Revisions) isCalm(e Edit) bool {
+	return l.isExempt(e.Key) || max(l.counts[e.Key], l.totals[e.Key]) <= BusyChanges
+}
+
+// allowedBusyRows returns how many rows of the page may have only busy keys.
+func (l *Revisions) allowedBusyRows() int {
+	if l.Query.Before != 0 { // the first page has shown them
+		return 0
+	}
+	return BusyRows
+}
+
 // dropBusy drops the older rows that have only busy keys.
 func (l *Revisions) dropBusy() {
-	calm := func(e Edit) bool { return l.Query.All || e.Key == l.Root || l.counts[e.Key] <= BusyChanges }
-	allowed := BusyRows
-	if l.Query.Before != 0 { // the first page has shown them
-		allowed = 0
-	}
+	allowed := l.allowedBusyRows()
 	for _, revision := range slices.Backward(l.oldestFirst()) {
 		switch edits := l.rows[revision].Edits; {
-		case slices.ContainsFunc(edits, calm):
+		case slices.ContainsFunc(edits, l.isCalm):
 		case allowed > 0:
 			allowed--
 		default:

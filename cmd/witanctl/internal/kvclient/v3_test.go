@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +16,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/internal/testutil/binaries"
 	"github.com/witan-kv/witan/internal/undo"
+	"github.com/witan-kv/witan/openapi/client"
 )
 
 const maxRequestBytes = 1 << 20
@@ -44,6 +46,7 @@ func TestV3(t *testing.T) {
 	run("skips", fixture.testSkips)
 	run("largest value", fixture.testLargestValue)
 	run("leases", fixture.testLeases)
+	run("changes", fixture.testChanges)
 	run("compaction", fixture.testCompaction)
 	run("large page", fixture.testLargePage)
 	run("outage", func(f fixture) {
@@ -206,5 +209,29 @@ func (f fixture) testLargePage() {
 	must(f.apply(additions("big/", keys, strings.Repeat("x", size))...))
 	if got := len(f.read("big", WalkOptions{})); got != keys {
 		f.Errorf("%d keys, want %d", got, keys)
+	}
+}
+
+// A short list comes from a window at the end of the history, in which no key has enough changes to be busy.
+func (f fixture) testChanges() {
+	put := func(key string, value int) { must(f.other.Put(f.Context(), key, fmt.Sprint(value))) }
+	for i := range 45 {
+		put("/changes/busy", i)
+	}
+	for i := range 300 {
+		put(fmt.Sprint("/changes/", i), i)
+	}
+	for i := range 6 {
+		put("/changes/busy", i)
+	}
+	put("/changes", 0)
+	const limit = 8
+	whole := must(f.Changes(f.Context(), "/changes", client.ChangesOptions{}))
+	short := must(f.Changes(f.Context(), "/changes", client.ChangesOptions{Limit: limit}))
+	if !reflect.DeepEqual(short.Changes, whole.Changes[:limit]) || short.Next != whole.Changes[limit].Index+1 {
+		f.Errorf("the short list is not the start of the whole one: %+v", short)
+	}
+	if key := short.Changes[6].Keys[0].Key; key != "/changes/299" || !slices.Equal(short.Busy, []string{"/changes/busy"}) {
+		f.Errorf("after five rows of %q comes %s", short.Busy, key)
 	}
 }

@@ -14,15 +14,18 @@ import (
 	"github.com/witan-kv/witan/openapi/client"
 )
 
-// Changes replays the revisions since the last compaction.
+// parallelReplays is how many keys are replayed at once. etcd serves the watches that are behind together, ten times
+// a second.
+const parallelReplays = 64
+
+// Changes lists the newest of the revisions since the last compaction.
 func (s *v3) Changes(ctx context.Context, root string, o client.ChangesOptions) (*client.ChangePage, error) {
-	list := changelist.Revisions{Root: root, Query: changelist.Query{Limit: o.Limit, All: o.All}, Values: o.Values}
-	span := undo.Span{First: o.Index, Last: cmp.Or(o.Index, math.MaxInt64)}
-	start, err := s.replayRoot(ctx, root, span, func(revision uint64, e changelist.Edit) error {
-		list.Add(revision, e)
-		return nil
-	})
+	history, start, err := s.historyOf(ctx, root, undo.Span{First: o.Index, Last: cmp.Or(o.Index, math.MaxInt64)})
 	if err != nil {
+		return nil, err
+	}
+	list := changelist.Revisions{Root: root, Query: changelist.Query{Limit: o.Limit, All: o.All}, Values: o.Values}
+	if err := list.Fill(ctx, history); err != nil {
 		return nil, err
 	}
 	found := list.Page()
@@ -38,24 +41,32 @@ func (s *v3) Changes(ctx context.Context, root string, o client.ChangesOptions) 
 	return page, nil
 }
 
-// replayRoot visits the effective edits at and below root, in those revisions of a span that are not compacted.
-func (s *v3) replayRoot(ctx context.Context, root string, span undo.Span, visit func(uint64, changelist.Edit) error) (*client.HistoryStart, error) {
+// historyOf returns the effective edits at and below root, in those revisions of a span that are not compacted.
+func (s *v3) historyOf(ctx context.Context, root string, span undo.Span) (h changelist.History, _ *client.HistoryStart, _ error) {
 	parts, present, err := s.readableRanges(ctx, root)
 	if err != nil {
-		return nil, err
+		return h, nil, err
 	}
 	key, _ := parts[0].Request()
 	start, err := s.HistoryStart(ctx, string(key))
 	if err != nil {
-		return nil, err
+		return h, nil, err
 	}
-	from := max(start.Index+1, span.First) // the compacted revision itself lacks its previous values
-	for _, part := range parts {
-		if err := s.replay(ctx, part, revisionOf(from), revisionOf(min(present, span.Last)), visit); err != nil {
-			return nil, fmt.Errorf("cannot read the earlier revisions: %w", err)
+	h.First = max(start.Index+1, span.First) // the compacted revision itself lacks its previous values
+	h.Last = min(present, span.Last)
+	h.Replay = func(ctx context.Context, from uint64, visit changelist.Visit) error {
+		for _, part := range parts {
+			if err := s.replay(ctx, part, revisionOf(from), revisionOf(h.Last), visit); err != nil {
+				return err
+			}
 		}
+		return nil
 	}
-	return start, nil
+	h.ReplayKey = func(ctx context.Context, key string, until uint64, visit changelist.Visit) error {
+		return s.replay(ctx, only(key), revisionOf(h.First), revisionOf(until), visit)
+	}
+	h.Parallel = parallelReplays
+	return h, start, nil
 }
 
 // readableRanges returns at least one range of root, and the present revision. See list for those that are denied.
@@ -79,15 +90,15 @@ func (s *v3) readableRanges(ctx context.Context, root string) (parts []keyrange.
 // Together they last several times as long as etcd takes to serve a watch that is behind.
 const quietReports = 4
 
-// replay is replayRoot for one range, and the revisions [from, until].
-func (s *v3) replay(ctx context.Context, part keyrange.Range, from, until int64, visit func(uint64, changelist.Edit) error) error {
+// replay visits the effective edits of a range in the revisions [from, until].
+func (s *v3) replay(ctx context.Context, part keyrange.Range, from, until int64, visit changelist.Visit) error {
 	if from > until {
 		return nil
 	}
 	reports := 0 // of progress, since the last event
 	for r, err := range s.watch(ctx, part, true, clientv3.WithRev(from), clientv3.WithPrevKV()) {
 		if err != nil {
-			return err
+			return fmt.Errorf("cannot read the earlier revisions: %w", err)
 		}
 		ended := false
 		if r.IsProgressNotify() && r.Header.Revision >= until {

@@ -12,7 +12,11 @@ import (
 )
 
 func (s *v3) readChanges(ctx context.Context, q undo.Query, visit func(changelist.Row) error) (undo.Coverage, error) {
-	start, err := s.replayRoot(ctx, q.Root, q.Selection.Bounds(), func(revision uint64, e changelist.Edit) error {
+	history, start, err := s.historyOf(ctx, q.Root, q.Selection.Bounds())
+	if err != nil {
+		return undo.Coverage{}, err
+	}
+	err = history.Replay(ctx, history.First, func(revision uint64, e changelist.Edit) error {
 		if !q.Selection.Contains(revision) {
 			return nil
 		}

@@ -107,21 +107,28 @@ func (h *history) readChanges(ctx context.Context, list *changelist.Revisions) (
 
 // replayNewest adds the end of a span to a list. It returns the first revision that it has read, or 0 if none is left.
 func (h *history) replayNewest(ctx context.Context, list *changelist.Revisions, keys keyrange.Range, span undo.Span) (next uint64, err error) {
-	found := false
-	add := func(revision uint64, e changelist.Edit) error {
-		found = found || e.Matters()
-		list.Add(revision, e)
-		return nil
-	}
-	for i := 0; i < windowsPerPage && !found && err == nil; i++ {
+	for i := 0; i < windowsPerPage && list.IsEmpty() && err == nil; i++ {
 		if span.Last < span.First+revisionsPerWindow {
-			return 0, h.replay(ctx, list.Root, keys, span, add)
+			return 0, list.Fill(ctx, h.window(list.Root, keys, span))
 		}
 		next = span.Last - revisionsPerWindow + 1
-		err = h.replay(ctx, list.Root, keys, undo.Span{First: next, Last: span.Last}, add)
+		err = list.Fill(ctx, h.window(list.Root, keys, undo.Span{First: next, Last: span.Last}))
 		span.Last = next - 1
 	}
 	return next, err
+}
+
+// window returns the edits at and below root in a span.
+func (h *history) window(root string, keys keyrange.Range, span undo.Span) changelist.History {
+	return changelist.History{
+		First: span.First, Last: span.Last,
+		Replay: func(ctx context.Context, from uint64, visit changelist.Visit) error {
+			return h.replay(ctx, root, keys, undo.Span{First: from, Last: span.Last}, visit)
+		},
+		ReplayKey: func(ctx context.Context, key string, until uint64, visit changelist.Visit) error {
+			return h.replay(ctx, root, only(key), undo.Span{First: span.First, Last: until}, visit)
+		},
+	}
 }
 
 // timeOf returns when a revision was made, in Unix milliseconds, or 0 if that is unknown.

@@ -35,6 +35,7 @@ func TestV3OverHTTP(t *testing.T) {
 		"audit":                testRESTAudit,
 		"levels and searches":  testRESTLevelsAndSearches,
 		"a search is bounded":  testRESTSearchIsBounded,
+		"changes of a window":  testChangesOfAWindow,
 		"server-sent events":   testRESTEventStream,
 		"the generated client": testGeneratedV3Client,
 	})
