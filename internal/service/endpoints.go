@@ -45,11 +45,11 @@ func (in *Instance) setMetadata(metadata json.RawMessage) {
 }
 
 func (in *Instance) trySetWeight(text string) bool {
-	weight := wholeNumber(DefaultWeight)
-	if json.Unmarshal([]byte(text), &weight) != nil || (Instance{Weight: int(weight)}).check() != nil {
+	weight, ok := parseWeight(text)
+	if !ok || (Instance{Weight: weight}).check() != nil {
 		return false
 	}
-	in.Weight = int(weight)
+	in.Weight = weight
 	return true
 }
 

@@ -32,10 +32,17 @@ func TestParseAddresses(t *testing.T) {
 		{"fe80::1%eth0", "", "fe80::1%eth0", "fe80::1%eth0", 0},
 		{"a", ` {"address":"db:1","weight":null,"tags":null}`, "db:1", "db", 1},
 		{"a", `{"address":"db:1","weight":1.0}`, "db:1", "db", 1},
+		{"a", `{"address":"\u0064b:1"}`, "db:1", "db", 1},
+		{"%64b:1", "", "db:1", "db", 1},
+		{"a", `{"address":[1],"weight":7,"tags":["x"],"meta":{"k":"v"},"address":"db:1","weight":null,"tags":[],"meta":{}}`, "db:1", "db", 1},
+		{"a", "{\"address\":\"\xff\"}", "\ufffd", "", 0},
 	} {
 		want := Instance{ID: c.id, Address: c.address, Host: c.host, Port: c.port, Weight: 1, Tags: []string{}, Meta: map[string]string{}}
 		if got, err := Parse(c.id, c.value); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("Parse(%q, %q) = %+v, %v; want %+v", c.id, c.value, got, err, want)
+		}
+		if !MayHaveHost(c.id, c.value, c.host) {
+			t.Errorf("%q with the value %q cannot have its own host", c.id, c.value)
 		}
 	}
 }
@@ -45,6 +52,17 @@ func TestParseRejects(t *testing.T) {
 		{`{"address":"db"`, "not valid JSON"},
 		{`{} {}`, "not valid JSON"},
 		{`{"host":"db"}`, `unknown field "host"`},
+		{`{"host":"db",`, "not valid JSON: unexpected end of JSON input"},
+		{`{"weight":1e}`, "not valid JSON"},
+		{`{"tags":["a"}}`, "not valid JSON"},
+		{`{"weight":"3","port":1,"Address":{"a":[]}}`, `unknown field "Address"`},
+		{`{"address":1,"weight":true,"tags":1}`, `"weight" must be a whole number`},
+		{`{"address":1}`, `"address" must be a string`},
+		{`{"weight":1e10}`, `"weight" must be a whole number`},
+		{`{"tags":[1,"a"]}`, `"tags" must be a list`},
+		{`{"tags":[null]}`, `the tag ""`},
+		{`{"meta":{"a":1,"a":""}}`, `"meta" must be an object of strings`},
+		{`{"meta":{"c c":"","a a":"","b b":""}}`, `name "a a"`},
 		{`{"weight":"3"}`, `"weight" must be a whole number`},
 		{`{"weight":256}`, "256 is not from 0 to 255"},
 		{`{"weight":2.5}`, `"weight" must be a whole number`},

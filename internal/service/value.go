@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
-	"math"
 	"net/url"
 	"slices"
 	"strings"
@@ -46,6 +44,15 @@ func Parse(id, value string) (Instance, error) {
 	return in, nil
 }
 
+// MayHaveHost returns false only if the instance for a key's last element and value cannot have the host. It costs far
+// less than parsing: unless JSON or a URL has escapes, the host is a part of that text.
+func MayHaveHost(id, value, host string) bool {
+	mayHold := func(text string) bool {
+		return strings.Contains(text, host) || strings.Contains(text, `\`) || strings.Contains(text, "%")
+	}
+	return mayHold(value) || mayHold(id)
+}
+
 // TrimValue removes the byte order mark and the space that editors and echo add.
 func TrimValue(value string) string { return strings.TrimSpace(strings.TrimPrefix(value, "\ufeff")) }
 
@@ -62,53 +69,6 @@ func (in *Instance) complete() {
 	if in.Meta == nil {
 		in.Meta = map[string]string{}
 	}
-}
-
-// decode sets the fields that a JSON object has. It rejects unknown ones: if a misspelled
-// "address" were ignored, traffic would go to the ID.
-func (in *Instance) decode(object string) error {
-	var fields map[string]json.RawMessage
-	if err := json.Unmarshal([]byte(object), &fields); err != nil {
-		return fmt.Errorf("the value is not valid JSON: %w", err)
-	}
-	var invalid error
-	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		var into any
-		var want string
-		switch name {
-		case "address":
-			into, want = &in.Address, "a string"
-		case "weight":
-			into, want = (*wholeNumber)(&in.Weight), fmt.Sprint("a whole number from 0 to ", MaxWeight)
-		case "tags":
-			into, want = &in.Tags, "a list of strings"
-		case "meta":
-			into, want = &in.Meta, "an object of strings"
-		default:
-			return fmt.Errorf("unknown field %.40q; the fields are address, weight, tags and meta", name)
-		}
-		if json.Unmarshal(fields[name], into) != nil {
-			invalid = fmt.Errorf("%q must be %s", name, want)
-		}
-	}
-	in.Address = strings.TrimSpace(in.Address)
-	return cmp.Or(invalid, in.check())
-}
-
-// wholeNumber is an int that may be written 3.0, as programs that compute weights do.
-type wholeNumber int
-
-// UnmarshalJSON implements json.Unmarshaler.
-func (n *wholeNumber) UnmarshalJSON(text []byte) error {
-	f := float64(*n) // null leaves it
-	if err := json.Unmarshal(text, &f); err != nil {
-		return err
-	}
-	if f != math.Trunc(f) || math.Abs(f) > math.MaxInt32 {
-		return errors.New("not a whole number")
-	}
-	*n = wholeNumber(f)
-	return nil
 }
 
 // Value returns the value that Parse turns into the address, weight, tags and metadata of the
@@ -159,13 +119,25 @@ func (in Instance) check() error {
 			return err
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(in.Meta)) {
-		if len(name) > MaxNameBytes || !isName(name) {
-			return fmt.Errorf("the metadata name %.40q must be 1 to %d letters, digits, '-', '_' or '.'", name, MaxNameBytes)
+	var invalid []string
+	for name, value := range in.Meta {
+		if checkMeta(name, value) != nil {
+			invalid = append(invalid, name)
 		}
-		if !utf8.ValidString(in.Meta[name]) {
-			return fmt.Errorf("the metadata %q is not UTF-8", name)
-		}
+	}
+	if len(invalid) == 0 {
+		return nil
+	}
+	name := slices.Min(invalid) // so that the error is always the same
+	return checkMeta(name, in.Meta[name])
+}
+
+func checkMeta(name, value string) error {
+	if len(name) > MaxNameBytes || !isName(name) {
+		return fmt.Errorf("the metadata name %.40q must be 1 to %d letters, digits, '-', '_' or '.'", name, MaxNameBytes)
+	}
+	if !utf8.ValidString(value) {
+		return fmt.Errorf("the metadata %q is not UTF-8", name)
 	}
 	return nil
 }
