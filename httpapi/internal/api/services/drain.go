@@ -96,7 +96,12 @@ func (c *drainCall) parse(r *http.Request) error {
 func (c *drainCall) drain(ctx context.Context) (service.DrainResult, error) {
 	done := map[store.Key]bool{}
 	for try, recorded := 0, false; ; try++ {
-		l, err := Read(ctx, c.server.source, Query{Rights: c.server.config.Policy.relax(ctx, allRights(c.server.config.Guard)), Quorum: true, Down: true})
+		q := Query{Rights: c.server.config.Policy.relax(ctx, allRights(c.server.config.Guard)), Quorum: true, Down: true}
+		checks := !c.Force && !recorded
+		if !checks { // only the checks look at other hosts
+			q.host = c.host
+		}
+		l, err := Read(ctx, c.server.source, q)
 		if err != nil {
 			return service.DrainResult{}, err
 		}
@@ -106,7 +111,7 @@ func (c *drainCall) drain(ctx context.Context) (service.DrainResult, error) {
 			return service.DrainResult{}, err
 		}
 		var guards []store.Command
-		if !c.Force && !recorded {
+		if checks {
 			if guards, err = c.checkDrain(ctx, l, d); err != nil {
 				return service.DrainResult{}, err
 			}

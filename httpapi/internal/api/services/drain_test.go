@@ -3,10 +3,12 @@ package services_test
 import (
 	"context"
 	"fmt"
+	"net/url"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
@@ -19,6 +21,7 @@ func TestDrainedHosts(t *testing.T) {
 		"registry": instanceRoutes.drainedRegistry, "many": instanceRoutes.drainOfMany, "pruning": instanceRoutes.pruning,
 		"rejected registry": instanceRoutes.rejectedRegistry, "lost record": instanceRoutes.lostRecord,
 		"restarts": instanceRoutes.drainedRestarts, "authors": instanceRoutes.drainAuthors, "crowd": instanceRoutes.drainedCrowd,
+		"direct writes": instanceRoutes.drainOfDirectWrites,
 	})
 }
 
@@ -108,6 +111,24 @@ func (x instanceRoutes) drainRefusals() {
 	}
 	x.request("PUT /v2/drains/e", `{"force":true}`, 200, `"user":"operator"`, apitest.Basic("operator:pw"))
 	x.request("DELETE /v2/drains/a", "", 200, `"instances":[]`, apitest.Basic("operator:pw"))
+}
+
+// A forced drain parses only the values that may have its host.
+func (x instanceRoutes) drainOfDirectWrites() {
+	write := func(id, value string) {
+		x.request("PUT /v2/keys/services/web/"+id+"?value="+url.QueryEscape(value), "", 201, "")
+	}
+	write("escaped", `{"address":"\u007a:1"}`)
+	write("%257A:2", "")
+	write("broken", "{")
+	write("moved", "b:1")
+	synctest.Wait() // the member removes the record of a key that has just been created
+	write("_down/broken", `{"value":"z:3"}`)
+	write("_down/moved", `{"value":"z:4"}`)
+	x.request("PUT /v2/drains/z", `{"force":true}`, 200, `"instances":[`+
+		`{"service":"web","id":"%7A:2","address":"z:2","weight":1,"down":false},`+
+		`{"service":"web","id":"escaped","address":"z:1","weight":1,"down":false},`+
+		`{"service":"web","id":"broken","address":"z:3","weight":1,"down":true}]`)
 }
 
 func (x instanceRoutes) drainRaces() {

@@ -46,6 +46,7 @@ type Query struct {
 	Down   bool     // also the instances that are down, and the drained hosts
 
 	examples bool   // keep only the first instance of each service.HostKind in a service and API, to save memory
+	host     string // if not "", instances on other hosts may be left out, to save their parsing
 	census   census // if not nil, it counts the instances, and the listing has only the names of the services
 }
 
@@ -102,7 +103,9 @@ type collector struct {
 	api          string // of the keys that are being added; "" unless the cluster is unified
 	hasUnguarded bool   // Skipped has the one entry for all unguarded keys
 
-	listed map[string]bool // with Query.Down, the IDs of the last service's instances, whatever their tags
+	// With Query.Down, listed has the IDs of the last service's instances, whatever their tags. A key that Query.host
+	// has left unparsed comes with its value, because it may be no instance.
+	listed map[string]string
 }
 
 // read makes the listing of the query.
@@ -119,7 +122,7 @@ func (c *collector) read(ctx context.Context, src Source) error {
 func (c *collector) collect(ctx context.Context, r reading) error {
 	c.Listing = service.Listing{Index: r.v2.Index, Services: []service.Service{}, Skipped: []service.Skipped{}, APIs: c.query.Rights.apis()}
 	if c.query.Down {
-		c.listed = map[string]bool{}
+		c.listed = map[string]string{}
 		if err := c.addDrains(ctx, r.source); err != nil {
 			return err
 		}
@@ -219,6 +222,12 @@ func (c *collector) add(e *store.Entry, tree *store.Tree) error {
 }
 
 func (c *collector) addNode(n *store.Node, value string) error {
+	if id := n.Key.Name(); !service.MayHaveHost(id, value, c.query.host) {
+		if c.listed != nil {
+			c.listed[id] = value
+		}
+		return nil
+	}
 	in, err := parseNode(n, value)
 	if err != nil {
 		return c.skip(n.Key.String(), err.Error())
@@ -253,7 +262,7 @@ func (c *collector) addService(key, name string) error {
 func (c *collector) addInstance(key, value string, in service.Instance) error {
 	last := &c.Services[len(c.Services)-1]
 	if c.listed != nil {
-		c.listed[in.ID] = true
+		c.listed[in.ID] = ""
 	}
 	if c.query.census != nil {
 		c.query.census.addInstance(last.Name, c.api, in)

@@ -44,7 +44,11 @@ func (c *collector) addDown(e *store.Entry, tree *store.Tree) error {
 
 // finishDown drops the records of instances that have returned by writing their own keys. Run removes those soon.
 func (c *collector) finishDown(s *service.Service) {
-	s.Down = slices.DeleteFunc(s.Down, func(d service.Down) bool { return c.listed[d.ID] })
+	s.Down = slices.DeleteFunc(s.Down, func(d service.Down) bool {
+		unparsed, exists := c.listed[d.ID]
+		_, invalid := service.Parse(d.ID, unparsed)
+		return exists && invalid == nil
+	})
 	clear(c.listed)
 	if c.query.census != nil {
 		c.query.census.addDown(s.Name, len(s.Down))

@@ -104,6 +104,9 @@ func (c *collector) addV3Key(at v3kv.Cursor, name, id string) error {
 		return c.skip(key, errNoInstanceKey.Error())
 	}
 	text, leased := string(value), at.KeyValue().Lease != 0
+	if !service.MayHaveHost(id, text, c.query.host) {
+		return nil
+	}
 	in, err := v3instance.Parse(id, text, leased)
 	if !isDir && errors.Is(err, service.ErrSetting) { // settings alone make no service
 		return c.skip(key, err.Error())
