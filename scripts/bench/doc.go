@@ -22,13 +22,13 @@
 //	make bench-failover                         stalls when a member fails, beside etcd 3.7 (a program of its own)
 //	make bench ARGS=--replace                   replace a member with 10 GB amid writes
 //	make bench ARGS=--archive                   what continuous backup costs, and how fast a replay is
-//	make bench ARGS=--usage                     what du, top and changes cost
+//	make bench ARGS=--usage                     what du, top, changes, the list of services and a drain cost
 //	make sizing                                 witan alone, by its numbers of keys and members
 //	bin/bench -h                                all flags
 //
 // workload.go and v3workload.go list the rows, session.go runs them, and report.go makes the table.
 // sizing.go has the rows and tables of --sizing, v3auth.go those of --auth, dns.go those of --dns,
 // uses.go those of --uses, replace.go that of --replace, everyday.go those of --everyday, and typical.go those of --typical and --typical-v2.
-// archive.go, archiveweek.go and usage.go have the rows of --archive and --usage, and task.go measures their long tasks.
+// archive.go, archiveweek.go, usage.go and listings.go have the rows of --archive and --usage, and task.go measures their long tasks.
 // pages.go writes tables and pictures into the manual.
 package main

@@ -154,7 +154,7 @@ func TestReportOfMemoryAlone(t *testing.T) {
 }
 
 func TestPagesHaveTheirMarks(t *testing.T) {
-	for _, o := range []options{{}, {sizing: true}, {uses: true}, {archive: true}, {typical: true}, {typicalV2: true, noTLS: true}} {
+	for _, o := range []options{{}, {sizing: true}, {uses: true}, {archive: true}, {usage: true}, {typical: true}, {typicalV2: true, noTLS: true}} {
 		if _, _, err := splitPage("../../"+reportFile, o.section()); err != nil {
 			t.Error(err)
 		}

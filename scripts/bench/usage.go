@@ -21,13 +21,13 @@ func usageWorkloads() []workload {
 		return workload{name: "du-" + api, label: api + ": du of {keys} of {size}", prepare: prepare, measure: measureDu(api),
 			parameters: parameters{members: 1, keys: 1_000_000, valueSize: sizingValueSize}}
 	}
-	return []workload{
+	return append([]workload{
 		top("v2-get", "v2: get", load(get(keyPath))), top("v3-get", "v3: get", loadV3(getV3(false))),
 		top("v2-put", "v2: put", load(put(keyPath))), top("v3-put", "v3: put", loadV3(putV3(v3Keys))),
 		du("v2", restoreWithHistory), du("v3", fillPods),
 		changesWorkload("changes", "the first page of changes, after {keys} were edited", 100_000, 2),
 		changesWorkload("changes-busy", "the same, behind {keys} that change all the time", 1000, 200),
-	}
+	}, listingWorkloads()...)
 }
 
 // getJSON decodes the member's response to a GET, however long it takes.
