@@ -167,32 +167,3 @@ func (lr listReader) collect(ctx context.Context, m *coalesce.Memory) (service.L
 	}
 	return c.Listing, at, err
 }
-
-// encode returns list.body.
-func (spec listSpec) encode(l service.Listing) ([]byte, error) {
-	if spec.prometheus {
-		body, err := json.Marshal(targetGroups(l))
-		return append(body, '\n'), err
-	}
-	document := struct {
-		*service.Service
-		Services []service.Service `json:"services,omitzero"`
-		Skipped  []service.Skipped `json:"skipped"`
-		APIs     []string          `json:"apis,omitzero"`
-		Drains   []service.Drain   `json:"drains,omitzero"`
-		Partial  bool              `json:"partial,omitempty"`
-	}{Skipped: l.Skipped, APIs: l.APIs, Drains: l.Drains, Partial: l.Partial}
-	switch {
-	case spec.query.Name == "":
-		document.Services = l.Services
-	case len(l.Services) > 0:
-		document.Service = &l.Services[0]
-	default:
-		document.Service = &service.Service{Name: spec.query.Name, Instances: []service.Instance{}}
-	}
-	body, err := json.Marshal(document)
-	if err != nil {
-		return nil, err
-	}
-	return append(body[len("{"):], '\n'), nil
-}
