@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -15,10 +16,9 @@ import (
 	"github.com/witan-kv/witan/openapi/client"
 )
 
-// A command that succeeds in a script makes only the requests that its work needs. Without --no-sync,
-// a command of v2 also asks for the members.
-func TestRequestsOfSuccessfulCommands(t *testing.T) {
-	t.Parallel()
+// startRecordedMember returns the URL of a proxy for a new member, and the method and path of each request to it.
+func startRecordedMember(t *testing.T) (string, <-chan string) {
+	t.Helper()
 	member, err := url.Parse(binaries.Start(t).URL)
 	if err != nil {
 		t.Fatal(err)
@@ -40,7 +40,15 @@ func TestRequestsOfSuccessfulCommands(t *testing.T) {
 	}))
 	counter.Config.Protocols = &both
 	counter.Start()
-	defer counter.Close()
+	t.Cleanup(counter.Close)
+	return counter.URL, requests
+}
+
+// A command that succeeds in a script makes only the requests that its work needs. Without --no-sync,
+// a command of v2 also asks for the members.
+func TestRequestsOfSuccessfulCommands(t *testing.T) {
+	t.Parallel()
+	endpoint, requests := startRecordedMember(t)
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "k.tmpl"), []byte(`{{getv "/k"}}`), 0o600); err != nil {
 		t.Fatal(err)
@@ -58,7 +66,7 @@ func TestRequestsOfSuccessfulCommands(t *testing.T) {
 		{"history /d/k", 2}, // the second asks how far back it is complete
 	} {
 		cmd := exec.CommandContext(t.Context(), binaries.Binary(t, "witanctl"), strings.Fields(tt.line)...)
-		cmd.Dir, cmd.Env = dir, append(testEnv(counter.URL), "WITANCTL_NO_SYNC=true", "PATH="+os.Getenv("PATH"))
+		cmd.Dir, cmd.Env = dir, append(testEnv(endpoint), "WITANCTL_NO_SYNC=true", "PATH="+os.Getenv("PATH"))
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("%s: %v\n%s", tt.line, err, out)
 		}
@@ -69,5 +77,47 @@ func TestRequestsOfSuccessfulCommands(t *testing.T) {
 		if len(got) == 0 || len(got) > tt.most {
 			t.Errorf("%s makes %d requests, want at most %d: %q", tt.line, len(got), tt.most, got)
 		}
+	}
+}
+
+func TestRegisterReadsAServiceForAllItsInstances(t *testing.T) {
+	t.Parallel()
+	endpoint, requests := startRecordedMember(t)
+	const instances = 10
+	var file strings.Builder
+	file.WriteString("services:\n")
+	for i := range instances {
+		fmt.Fprintf(&file, "- {name: web, address: '10.0.0.5:%d'}\n", 8000+i)
+	}
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "services.yaml"), []byte(file.String()), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), binaries.Binary(t, "witanctl"), "register", "--config", "services.yaml")
+	cmd.Dir = dir
+	cmd.Env = append(testEnv(endpoint), "WITANCTL_NO_SYNC=true", "XDG_STATE_HOME="+dir)
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	exited := make(chan error, 1)
+	go func() { exited <- cmd.Wait() }()
+	registered, lists := map[string]bool{}, 0
+	for len(registered) < instances {
+		select {
+		case err := <-exited:
+			t.Fatalf("register has exited: %v", err)
+		case request := <-requests:
+			if strings.HasPrefix(request, "PUT /v2/services/web/") {
+				registered[request] = true
+			}
+			if request == "GET /v2/services/web" {
+				lists++
+			}
+		}
+	}
+	_ = cmd.Process.Kill()
+	<-exited
+	if lists >= instances { // a slow response may be asked for twice
+		t.Errorf("%d instances have listed their service %d times", instances, lists)
 	}
 }

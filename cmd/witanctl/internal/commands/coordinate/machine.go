@@ -50,6 +50,7 @@ type machine struct {
 	applied   chan struct{} // says that an appliedWeight has changed
 	client    *client.Client
 	running   map[instanceKey]*runningInstance
+	warned    map[string]bool // the directories that warnOfGuests has looked at since the file was loaded
 }
 
 // runningInstance is a goroutine that keeps an instance registered.
@@ -172,13 +173,19 @@ func (m *machine) resume(ctx context.Context, definitions []definition) {
 		last[instanceKey{e.Dir, e.Address}] = e.Weight
 	}
 	m.running = map[instanceKey]*runningInstance{}
+	m.warned = map[string]bool{}
+	listings := map[string]*listing{}
 	for _, d := range definitions {
+		if listings[d.dir] == nil {
+			listings[d.dir] = startListing(ctx, m.instance(d).registry)
+		}
+		listed := listings[d.dir]
 		weight, known := last[d.instanceKey]
 		delete(last, d.instanceKey)
 		if !known {
 			weight = *d.attributes.Weight
 		}
-		adopt := func(ctx context.Context, r *runningInstance) { r.adopt(ctx, known && !state.Stopped) }
+		adopt := func(ctx context.Context, r *runningInstance) { r.adopt(listed.await(ctx), known && !state.Stopped) }
 		m.running[d.instanceKey] = m.start(ctx, d, weight, adopt)
 	}
 	if state.Stopped { // the addresses may be another machine's by now
@@ -198,6 +205,7 @@ func (m *machine) resume(ctx context.Context, definitions []definition) {
 func (m *machine) apply(ctx context.Context, definitions []definition) {
 	previous := m.running
 	m.running = map[instanceKey]*runningInstance{}
+	m.warned = map[string]bool{}
 	var added, changed int
 	for _, d := range definitions {
 		old := previous[d.instanceKey]
@@ -231,12 +239,16 @@ func (m *machine) start(ctx context.Context, d definition, lastWeight int, prepa
 	r := &runningInstance{definition: d, instance: in, cancel: cancel, done: make(chan struct{})}
 	r.appliedWeight.Store(int64(lastWeight))
 	in.warnOfDNS()
+	isFirstOfService := !m.warned[d.dir]
+	m.warned[d.dir] = true
 	go func() {
 		defer close(r.done)
 		prepare(ctx, r)
 		var beside sync.WaitGroup
 		defer beside.Wait()
-		beside.Go(func() { in.warnOfGuests(ctx) })
+		if isFirstOfService {
+			beside.Go(func() { in.warnOfGuests(ctx) })
+		}
 		if r.hasNewWeight() && !m.applyWeight(ctx, r) {
 			beside.Go(func() {
 				for ctxtime.Sleep(ctx, cli.RefusalInterval) {
@@ -287,9 +299,33 @@ func (r *runningInstance) takeOver(replaced *runningInstance) {
 	}
 }
 
+// listing is one read of a service, which a machine's instances of that service share.
+type listing struct {
+	done      chan struct{}
+	instances []recipe.Instance
+}
+
+func startListing(ctx context.Context, registry recipe.Registry) *listing {
+	l := &listing{done: make(chan struct{})}
+	go func() {
+		defer close(l.done)
+		l.instances, _ = registry.Instances(ctx) // without the permission, each starts like a new instance
+	}()
+	return l
+}
+
+// await returns no instances if ctx ends first, so that a reload need not wait for the end of an outage.
+func (l *listing) await(ctx context.Context) []recipe.Instance {
+	select {
+	case <-l.done:
+		return l.instances
+	case <-ctx.Done():
+		return nil
+	}
+}
+
 // adopt is takeOver for an instance that a killed run has left listed. isOwn says that the state has the instance.
-func (r *runningInstance) adopt(ctx context.Context, isOwn bool) {
-	listed, _ := r.instance.registry.Instances(ctx) // without the permission, it starts like a new instance
+func (r *runningInstance) adopt(listed []recipe.Instance, isOwn bool) {
 	i := slices.IndexFunc(listed, func(in recipe.Instance) bool { return in.Address == r.address && in.API != service.V3 })
 	if i < 0 {
 		return
