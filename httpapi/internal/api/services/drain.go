@@ -96,12 +96,8 @@ func (c *drainCall) parse(r *http.Request) error {
 func (c *drainCall) drain(ctx context.Context) (service.DrainResult, error) {
 	done := map[store.Key]bool{}
 	for try, recorded := 0, false; ; try++ {
-		q := Query{Rights: c.server.config.Policy.relax(ctx, allRights(c.server.config.Guard)), Quorum: true, Down: true}
-		checks := !c.Force && !recorded
-		if !checks { // only the checks look at other hosts
-			q.host = c.host
-		}
-		l, err := Read(ctx, c.server.source, q)
+		rights := c.server.config.Policy.relax(ctx, allRights(c.server.config.Guard))
+		l, err := Read(ctx, c.server.source, Query{Rights: rights, Quorum: true, Down: true, host: c.host})
 		if err != nil {
 			return service.DrainResult{}, err
 		}
@@ -111,10 +107,14 @@ func (c *drainCall) drain(ctx context.Context) (service.DrainResult, error) {
 			return service.DrainResult{}, err
 		}
 		var guards []store.Command
-		if checks {
-			if guards, err = c.checkDrain(ctx, l, d); err != nil {
-				return service.DrainResult{}, err
-			}
+		if !c.Force && !recorded {
+			guards, err = c.checkDrain(ctx, l, d)
+		}
+		if errors.Is(err, errOutdated) {
+			continue
+		}
+		if err != nil {
+			return service.DrainResult{}, err
 		}
 		ops, err := c.planDrain(ctx, l, d, done, try < exactTries)
 		if err != nil {

@@ -2,6 +2,7 @@ package services
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -17,6 +18,9 @@ import (
 
 // maxNames is how many services or instances an error names.
 const maxNames = 20
+
+// errOutdated means that an instance has stopped serving since it was listed. The listing may lack others that serve.
+var errOutdated = errors.New("the list of services is out of date")
 
 // checkDrain refuses a drain that matches nothing, or that takes the last serving instance from a service. Otherwise
 // it returns checks that another instance of each service still serves. Without those, the drains of two hosts could
@@ -64,9 +68,10 @@ func (c *drainCall) guardOther(ctx context.Context, s service.Service) (guard []
 		if err != nil {
 			return nil, false, err
 		}
-		if n != nil && now.Weight > 0 {
-			return []store.Command{despiteRenewals(unchanged(n.Key, n), n)}, true, nil
+		if n == nil || now.Weight == 0 {
+			return nil, false, errOutdated
 		}
+		return []store.Command{despiteRenewals(unchanged(n.Key, n), n)}, true, nil
 	}
 	return nil, false, nil
 }

@@ -21,7 +21,7 @@ func TestDrainedHosts(t *testing.T) {
 		"registry": instanceRoutes.drainedRegistry, "many": instanceRoutes.drainOfMany, "pruning": instanceRoutes.pruning,
 		"rejected registry": instanceRoutes.rejectedRegistry, "lost record": instanceRoutes.lostRecord,
 		"restarts": instanceRoutes.drainedRestarts, "authors": instanceRoutes.drainAuthors, "crowd": instanceRoutes.drainedCrowd,
-		"direct writes": instanceRoutes.drainOfDirectWrites,
+		"direct writes": instanceRoutes.drainOfDirectWrites, "lost spare": instanceRoutes.drainWithLostSpare,
 	})
 }
 
@@ -113,11 +113,12 @@ func (x instanceRoutes) drainRefusals() {
 	x.request("DELETE /v2/drains/a", "", 200, `"instances":[]`, apitest.Basic("operator:pw"))
 }
 
-// A forced drain parses only the values that may have its host.
+// Once it has found an instance that serves elsewhere, a drain parses only the values that may have its host.
 func (x instanceRoutes) drainOfDirectWrites() {
 	write := func(id, value string) {
 		x.request("PUT /v2/keys/services/web/"+id+"?value="+url.QueryEscape(value), "", 201, "")
 	}
+	write("!first", "b:2")
 	write("escaped", `{"address":"\u007a:1"}`)
 	write("%257A:2", "")
 	write("broken", "{")
@@ -129,6 +130,23 @@ func (x instanceRoutes) drainOfDirectWrites() {
 		`{"service":"web","id":"%7A:2","address":"z:2","weight":1,"down":false},`+
 		`{"service":"web","id":"escaped","address":"z:1","weight":1,"down":false},`+
 		`{"service":"web","id":"broken","address":"z:3","weight":1,"down":true}]`)
+}
+
+// A drain lists one serving instance on another host. If that stops just then, the next one counts.
+func (x instanceRoutes) drainWithLostSpare() {
+	x.register("web/a:1", 0)
+	x.register("web/b:1", 1)
+	x.register("web/c:1", 1)
+	x.register("web/z:1", 1)
+	synctest.Wait()
+	var done atomic.Bool
+	x.member.beforeRead.Store(new(func(key string) {
+		if key == "/services/web/b:1" && !done.Swap(true) {
+			x.expect("PATCH web/b:1", `{"weight":0}`, 200, "")
+		}
+	}))
+	x.request("PUT /v2/drains/z", "", 200, "")
+	x.expectStates("web/a:1=0 web/b:1=0 web/c:1=1 web/z:1=0")
 }
 
 func (x instanceRoutes) drainRaces() {

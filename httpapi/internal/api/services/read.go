@@ -46,7 +46,7 @@ type Query struct {
 	Down   bool     // also the instances that are down, and the drained hosts
 
 	examples bool   // keep only the first instance of each service.HostKind in a service and API, to save memory
-	host     string // if not "", instances on other hosts may be left out, to save their parsing
+	host     string // if not "", of the instances on other hosts only the first that serves is sure to be listed
 	census   census // if not nil, it counts the instances, and the listing has only the names of the services
 }
 
@@ -106,6 +106,8 @@ type collector struct {
 	// With Query.Down, listed has the IDs of the last service's instances, whatever their tags. A key that Query.host
 	// has left unparsed comes with its value, because it may be no instance.
 	listed map[string]string
+
+	servedElsewhere string // with Query.host, the last service with an instance that serves on another host
 }
 
 // read makes the listing of the query.
@@ -222,7 +224,7 @@ func (c *collector) add(e *store.Entry, tree *store.Tree) error {
 }
 
 func (c *collector) addNode(n *store.Node, value string) error {
-	if id := n.Key.Name(); !service.MayHaveHost(id, value, c.query.host) {
+	if id := n.Key.Name(); c.isNeedless(c.Services[len(c.Services)-1].Name, id, value) {
 		if c.listed != nil {
 			c.listed[id] = value
 		}
@@ -233,6 +235,11 @@ func (c *collector) addNode(n *store.Node, value string) error {
 		return c.skip(n.Key.String(), err.Error())
 	}
 	return c.addInstance(n.Key.String(), value, in)
+}
+
+// isNeedless reports whether Query.host spares the parsing of an instance.
+func (c *collector) isNeedless(name, id, value string) bool {
+	return name == c.servedElsewhere && !service.MayHaveHost(id, value, c.query.host)
 }
 
 func parseNode(n *store.Node, value string) (service.Instance, error) {
@@ -267,6 +274,9 @@ func (c *collector) addInstance(key, value string, in service.Instance) error {
 	if c.query.census != nil {
 		c.query.census.addInstance(last.Name, c.api, in)
 		return nil
+	}
+	if c.query.host != "" && in.Host != c.query.host && in.Weight > 0 {
+		c.servedElsewhere = last.Name
 	}
 	sameKind := func(other service.Instance) bool { return other.HostKind() == in.HostKind() }
 	hasExample := c.query.examples && !c.EvadesDrain(in) && slices.ContainsFunc(last.Instances, sameKind)

@@ -104,7 +104,7 @@ func (c *collector) addV3Key(at v3kv.Cursor, name, id string) error {
 		return c.skip(key, errNoInstanceKey.Error())
 	}
 	text, leased := string(value), at.KeyValue().Lease != 0
-	if !service.MayHaveHost(id, text, c.query.host) {
+	if c.isNeedless(name, id, text) {
 		return nil
 	}
 	in, err := v3instance.Parse(id, text, leased)

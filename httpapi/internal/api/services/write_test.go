@@ -27,9 +27,13 @@ type racedMember struct {
 	*cluster.Node
 	copyAt      atomic.Uint64 // the index that reads without a quorum see; 0 means the last
 	beforeWrite atomic.Pointer[func()]
+	beforeRead  atomic.Pointer[func(key string)]
 }
 
 func (m *racedMember) Get(ctx context.Context, r cluster.Read) (cluster.Answer, error) {
+	if f := m.beforeRead.Load(); f != nil {
+		(*f)(r.Key.String())
+	}
 	if !r.Quorum && r.History == nil {
 		r.At = m.copyAt.Load()
 	}
