@@ -136,3 +136,22 @@ func TestFillFailsIfAKeyCannotBeCounted(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+// The root keeps the newest row of a key, so that key is counted for an older row, but with all its changes.
+func TestFillCountsAKeyUpToItsNewestChange(t *testing.T) {
+	const last = 1000
+	r := historyOf(last, last)
+	busy := Edit{Key: "busy", New: &State{}}
+	for i := range BusyChanges - 1 {
+		r.revisions[1+i] = []Edit{busy}
+	}
+	r.revisions[last-1] = []Edit{busy}
+	r.revisions[last] = []Edit{busy, {Key: "root", New: &State{}}}
+	list := Revisions{Root: "root", Query: Query{Limit: 2, Before: last + 1}}
+	if err := list.Fill(t.Context(), r.history(1, last)); err != nil {
+		t.Fatal(err)
+	}
+	if rows := list.Page().Rows; len(rows) != 2 || rows[1].Index != last-2 {
+		t.Errorf("the rows are %+v", rows)
+	}
+}
