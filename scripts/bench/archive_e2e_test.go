@@ -12,9 +12,10 @@ import (
 // TestE2EArchiveAndUsageRun runs a few rows. Each row fails if its work is not done.
 func TestE2EArchiveAndUsageRun(t *testing.T) {
 	for args, want := range map[string]string{
-		"--archive --workloads base-200,replay-200,restore-200": "witan restore, 20 keys",
-		"--archive --workloads json":                            "KiB",
-		"--usage --workloads du-v3":                             "slowest put",
+		"--archive --workloads base-200,replay-200,restore-200":      "witan restore, 20 keys",
+		"--archive --workloads json":                                 "KiB",
+		"--usage --workloads du-v3":                                  "slowest put",
+		"--usage --workloads changes-v3 --duration 1ms --warm-up 0s": "the same in v2",
 	} {
 		t.Run(args, func(t *testing.T) {
 			t.Parallel()
