@@ -96,7 +96,8 @@ func (c *drainCall) parse(r *http.Request) error {
 func (c *drainCall) drain(ctx context.Context) (service.DrainResult, error) {
 	done := map[store.Key]bool{}
 	for try, recorded := 0, false; ; try++ {
-		l, err := Read(ctx, c.server.source, Query{Rights: c.server.config.Policy.relax(ctx, allRights(c.server.config.Guard)), Quorum: true, Down: true})
+		rights := c.server.config.Policy.relax(ctx, allRights(c.server.config.Guard))
+		l, err := Read(ctx, c.server.source, Query{Rights: rights, Quorum: true, Down: true, host: c.host})
 		if err != nil {
 			return service.DrainResult{}, err
 		}
@@ -107,9 +108,13 @@ func (c *drainCall) drain(ctx context.Context) (service.DrainResult, error) {
 		}
 		var guards []store.Command
 		if !c.Force && !recorded {
-			if guards, err = c.checkDrain(ctx, l, d); err != nil {
-				return service.DrainResult{}, err
-			}
+			guards, err = c.checkDrain(ctx, l, d)
+		}
+		if errors.Is(err, errOutdated) {
+			continue
+		}
+		if err != nil {
+			return service.DrainResult{}, err
 		}
 		ops, err := c.planDrain(ctx, l, d, done, try < exactTries)
 		if err != nil {

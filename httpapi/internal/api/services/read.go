@@ -46,6 +46,7 @@ type Query struct {
 	Down   bool     // also the instances that are down, and the drained hosts
 
 	examples bool   // keep only the first instance of each service.HostKind in a service and API, to save memory
+	host     string // if not "", of the instances on other hosts only the first that serves is sure to be listed
 	census   census // if not nil, it counts the instances, and the listing has only the names of the services
 }
 
@@ -102,7 +103,11 @@ type collector struct {
 	api          string // of the keys that are being added; "" unless the cluster is unified
 	hasUnguarded bool   // Skipped has the one entry for all unguarded keys
 
-	listed map[string]bool // with Query.Down, the IDs of the last service's instances, whatever their tags
+	// With Query.Down, listed has the IDs of the last service's instances, whatever their tags. A key that Query.host
+	// has left unparsed comes with its value, because it may be no instance.
+	listed map[string]string
+
+	servedElsewhere string // with Query.host, the last service with an instance that serves on another host
 }
 
 // read makes the listing of the query.
@@ -119,7 +124,7 @@ func (c *collector) read(ctx context.Context, src Source) error {
 func (c *collector) collect(ctx context.Context, r reading) error {
 	c.Listing = service.Listing{Index: r.v2.Index, Services: []service.Service{}, Skipped: []service.Skipped{}, APIs: c.query.Rights.apis()}
 	if c.query.Down {
-		c.listed = map[string]bool{}
+		c.listed = map[string]string{}
 		if err := c.addDrains(ctx, r.source); err != nil {
 			return err
 		}
@@ -219,11 +224,22 @@ func (c *collector) add(e *store.Entry, tree *store.Tree) error {
 }
 
 func (c *collector) addNode(n *store.Node, value string) error {
+	if id := n.Key.Name(); c.isNeedless(c.Services[len(c.Services)-1].Name, id, value) {
+		if c.listed != nil {
+			c.listed[id] = value
+		}
+		return nil
+	}
 	in, err := parseNode(n, value)
 	if err != nil {
 		return c.skip(n.Key.String(), err.Error())
 	}
 	return c.addInstance(n.Key.String(), value, in)
+}
+
+// isNeedless reports whether Query.host spares the parsing of an instance.
+func (c *collector) isNeedless(name, id, value string) bool {
+	return name == c.servedElsewhere && !service.MayHaveHost(id, value, c.query.host)
 }
 
 func parseNode(n *store.Node, value string) (service.Instance, error) {
@@ -253,11 +269,14 @@ func (c *collector) addService(key, name string) error {
 func (c *collector) addInstance(key, value string, in service.Instance) error {
 	last := &c.Services[len(c.Services)-1]
 	if c.listed != nil {
-		c.listed[in.ID] = true
+		c.listed[in.ID] = ""
 	}
 	if c.query.census != nil {
 		c.query.census.addInstance(last.Name, c.api, in)
 		return nil
+	}
+	if c.query.host != "" && in.Host != c.query.host && in.Weight > 0 {
+		c.servedElsewhere = last.Name
 	}
 	sameKind := func(other service.Instance) bool { return other.HostKind() == in.HostKind() }
 	hasExample := c.query.examples && !c.EvadesDrain(in) && slices.ContainsFunc(last.Instances, sameKind)
