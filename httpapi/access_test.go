@@ -138,7 +138,7 @@ var accessRows = map[string]accessRow{
 
 	"/v2/services/{name}/{id}":      {rankReader, rankWriter, "/v2/services/app/a", `{"address":"a:1"}`},
 	"/v2/services/{name}/{id}/down": {rankReader, rankWriter, "/v2/services/app/b/down", `{"reason":"test"}`},
-	"/v2/drains/{host}":             {rankWriter, rankWriter, "/v2/drains/nowhere", ""},
+	"/v2/drains/{host}":             {rankReader, rankWriter, "/v2/drains/nowhere", ""},
 
 	"/v2/locks":                 {read: rankReader, write: rankRoot},
 	"/v2/locks/{name}":          {rankReader, rankWriter, "/v2/locks/app?limit=1000", ""},

@@ -35,7 +35,7 @@ var revealingRequests = []string{
 	"PUT /v2/settings/app?dryRun=true&prune=true {}",
 	"GET /v2/usage?prefix=/app",
 	"GET /v2/services", "GET /v2/services/secret", "GET /v2/services/secret/1", "GET /v2/services?down=true",
-	`PUT /v2/drains/nowhere {"force":true,"reason":"secret"}`,
+	`PUT /v2/drains/nowhere {"force":true,"reason":"secret"}`, "GET /v2/drains/nowhere",
 	"GET /v2/locks", "GET /v2/locks/secret",
 	"GET /v2/elections", "GET /v2/elections/secret",
 	"GET /v2/queues", "GET /v2/queues/secret/jobs",

@@ -913,6 +913,20 @@ paths:
         '409': { $ref: '#/components/responses/InstanceInV3' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/Error' }
+    delete:
+      tags: [services]
+      operationId: removeDownInstance
+      summary: Remove an instance only if it is down
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/services/example-web/c/down -XDELETE
+        {"id":"c",…}
+      description: If the instance has registered again, the request fails with 409 Conflict and error code 101, and nothing is changed.
+      responses:
+        '200': *instanceResponse
+        '404': { $ref: '#/components/responses/Error' }
+        '409': { $ref: '#/components/responses/Error' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
 
   /v2/drains/{host}:
     parameters:
@@ -952,6 +966,24 @@ paths:
         '409': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/OtherError' }
+    get:
+      tags: [services]
+      operationId: getHost
+      summary: Show a host's drain and instances
+      description: >-
+        Use this to see what a drain, or its end, would affect. If you may read only some services, you see a drain only if one of them
+        has an instance on the host, and its `reason` and `user` are empty.
+      responses:
+        '200':
+          description: The drain, if the host has one, and those of its v2 instances that you may read.
+          headers: *indexHeaders
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/HostState' }
+              example: { host: 10.0.0.5, instances: [{ service: web, id: a, address: '10.0.0.5:8080', weight: 3, down: false }] }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    head: { tags: [services], operationId: headHost, summary: Get the headers for a host, responses: *headResponses }
     delete:
       tags: [services]
       operationId: undrainHost
@@ -5206,6 +5238,15 @@ components:
         reason: { type: string }
         user: { type: string }
         since: { type: string, format: date-time }
+        instances:
+          type: array
+          items: { $ref: '#/components/schemas/DrainedInstance' }
+    HostState:
+      type: object
+      required: [host, instances]
+      properties:
+        host: { type: string }
+        drain: { $ref: '#/components/schemas/Drain' }
         instances:
           type: array
           items: { $ref: '#/components/schemas/DrainedInstance' }

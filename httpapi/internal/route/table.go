@@ -62,8 +62,8 @@ var Table = numbered(slices.Concat([]*Route{
 	{Pattern: Services, Methods: "GET", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler, BothAPIs: true},
 	{Pattern: Services + "/*", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler, BothAPIs: true},                           // a service, or a mistaken path of an instance
 	{Pattern: Instance, Methods: "GET,PUT,PATCH,DELETE", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler, BothAPIs: true}, // an unclean path of a list may match too
-	{Pattern: InstanceDown, Methods: "PUT", Read: ByKey, Write: ByKey, Label: Services, BothAPIs: true},
-	{Pattern: Drain, Methods: "PUT,DELETE", Read: ByKey, Write: ByKey, Label: Drains, BothAPIs: true},
+	{Pattern: InstanceDown, Methods: "PUT,DELETE", Read: ByKey, Write: ByKey, Label: Services, BothAPIs: true},
+	{Pattern: Drain, Methods: "GET,PUT,DELETE", Read: ByKey, Write: ByKey, Label: Drains, BothAPIs: true},
 	{Pattern: "/v2/backup", Methods: "GET", Read: Root, Write: Root, Label: "/v2/backup", Backup: true},
 	{Pattern: "/v2/stats/groups", Methods: "GET", Read: Public, Write: Public, Label: "/v2/stats"},
 	{Pattern: "/v2/cluster", Methods: "GET", Read: Public, Write: Public, Label: "/v2/cluster"}, // one kind of finding depends on the caller

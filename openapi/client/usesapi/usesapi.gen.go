@@ -467,6 +467,15 @@ type Error struct {
 	Reason *string `json:"reason,omitempty"`
 }
 
+// HostState defines model for HostState.
+type HostState struct {
+	_ [0]func()
+
+	Drain     *Drain            `json:"drain,omitempty"`
+	Host      string            `json:"host"`
+	Instances []DrainedInstance `json:"instances"`
+}
+
 // Instance defines model for Instance.
 type Instance struct {
 	_ [0]func()
@@ -947,6 +956,22 @@ type AwaitBarrierParams struct {
 
 // UndrainHostParams defines parameters for UndrainHost.
 type UndrainHostParams struct {
+	_ [0]func()
+
+	// Traceparent The caller's W3C trace context.
+	Traceparent *string `json:"traceparent,omitempty"`
+}
+
+// GetHostParams defines parameters for GetHost.
+type GetHostParams struct {
+	_ [0]func()
+
+	// Traceparent The caller's W3C trace context.
+	Traceparent *string `json:"traceparent,omitempty"`
+}
+
+// HeadHostParams defines parameters for HeadHost.
+type HeadHostParams struct {
 	_ [0]func()
 
 	// Traceparent The caller's W3C trace context.
@@ -1794,6 +1819,14 @@ type RegisterInstanceParams struct {
 	Traceparent *string `json:"traceparent,omitempty"`
 }
 
+// RemoveDownInstanceParams defines parameters for RemoveDownInstance.
+type RemoveDownInstanceParams struct {
+	_ [0]func()
+
+	// Traceparent The caller's W3C trace context.
+	Traceparent *string `json:"traceparent,omitempty"`
+}
+
 // MarkInstanceDownParams defines parameters for MarkInstanceDown.
 type MarkInstanceDownParams struct {
 	_ [0]func()
@@ -2256,6 +2289,38 @@ func (c *Client) AwaitBarrier(ctx context.Context, barrier string, params *Await
 // Corresponds with DELETE /v2/drains/{host} (the `UndrainHost` operationId).
 func (c *Client) UndrainHost(ctx context.Context, host string, params *UndrainHostParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewUndrainHostRequest(c.Server, host, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetHost Show a host's drain and instances
+//
+// Use this to see what a drain, or its end, would affect. If you may read only some services, you see a drain only if one of them has an instance on the host, and its `reason` and `user` are empty.
+//
+// Corresponds with GET /v2/drains/{host} (the `GetHost` operationId).
+func (c *Client) GetHost(ctx context.Context, host string, params *GetHostParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetHostRequest(c.Server, host, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// HeadHost Get the headers for a host
+//
+// Corresponds with HEAD /v2/drains/{host} (the `HeadHost` operationId).
+func (c *Client) HeadHost(ctx context.Context, host string, params *HeadHostParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewHeadHostRequest(c.Server, host, params)
 	if err != nil {
 		return nil, err
 	}
@@ -3317,6 +3382,23 @@ func (c *Client) RegisterInstanceWithTextBody(ctx context.Context, name string, 
 	return c.Client.Do(req)
 }
 
+// RemoveDownInstance Remove an instance only if it is down
+//
+// If the instance has registered again, the request fails with 409 Conflict and error code 101, and nothing is changed.
+//
+// Corresponds with DELETE /v2/services/{name}/{id}/down (the `RemoveDownInstance` operationId).
+func (c *Client) RemoveDownInstance(ctx context.Context, name string, id string, params *RemoveDownInstanceParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRemoveDownInstanceRequest(c.Server, name, id, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // MarkInstanceDownWithBody Mark an instance as down
 //
 // The instance leaves all lists, and is shown only with `down=true`. Its record ends when it registers again, when you delete it, or
@@ -3721,6 +3803,104 @@ func NewUndrainHostRequest(server string, host string, params *UndrainHostParams
 	}
 
 	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.Traceparent != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "traceparent", *params.Traceparent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("traceparent", headerParam0)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewGetHostRequest constructs an http.Request for the GetHost method
+func NewGetHostRequest(server string, host string, params *GetHostParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "host", host, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v2/drains/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.Traceparent != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "traceparent", *params.Traceparent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("traceparent", headerParam0)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewHeadHostRequest constructs an http.Request for the HeadHost method
+func NewHeadHostRequest(server string, host string, params *HeadHostParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "host", host, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v2/drains/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodHead, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
 	}
@@ -8543,6 +8723,62 @@ func NewRegisterInstanceRequestWithBody(server string, name string, id string, p
 	return req, nil
 }
 
+// NewRemoveDownInstanceRequest constructs an http.Request for the RemoveDownInstance method
+func NewRemoveDownInstanceRequest(server string, name string, id string, params *RemoveDownInstanceParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "id", id, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v2/services/%s/%s/down", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.Traceparent != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "traceparent", *params.Traceparent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("traceparent", headerParam0)
+		}
+
+	}
+
+	return req, nil
+}
+
 // NewMarkInstanceDownRequest calls the generic MarkInstanceDown builder with application/json body
 func NewMarkInstanceDownRequest(server string, name string, id string, params *MarkInstanceDownParams, body MarkInstanceDownJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -9942,6 +10178,105 @@ func (r UndrainHostResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r UndrainHostResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// GetHostResponse200Headers the declared response headers of an HTTP 200 response for GetHost
+type GetHostResponse200Headers struct {
+	_ [0]func()
+
+	XEtcdClusterID *string
+	XEtcdIndex     *int64
+}
+
+// GetHostResponse503Headers the declared response headers of an HTTP 503 response for GetHost
+type GetHostResponse503Headers struct {
+	_ [0]func()
+
+	RetryAfter     *int
+	XEtcdClusterID *string
+	XEtcdIndex     *int64
+}
+
+// GetHostResponseDefaultHeaders the declared response headers of an HTTP default response for GetHost
+type GetHostResponseDefaultHeaders struct {
+	_ [0]func()
+
+	XEtcdClusterID *string
+	XEtcdIndex     *int64
+}
+
+type GetHostResponse struct {
+	_ [0]func()
+
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *HostState
+	// JSON503 the response for an HTTP 503 `application/json` response
+	JSON503 *Unavailable
+	// JSONDefault the response for an HTTP default `application/json` response
+	JSONDefault *Error
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *GetHostResponse200Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *GetHostResponse503Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *GetHostResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r GetHostResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetHostResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetHostResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type HeadHostResponse struct {
+	_ [0]func()
+
+	Body         []byte
+	HTTPResponse *http.Response
+}
+
+// Status returns HTTPResponse.Status
+func (r HeadHostResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r HeadHostResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r HeadHostResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -13535,6 +13870,98 @@ func (r RegisterInstanceResponse) ContentType() string {
 	return ""
 }
 
+// RemoveDownInstanceResponse200Headers the declared response headers of an HTTP 200 response for RemoveDownInstance
+type RemoveDownInstanceResponse200Headers struct {
+	_ [0]func()
+
+	XEtcdClusterID *string
+	XEtcdIndex     *int64
+}
+
+// RemoveDownInstanceResponse404Headers the declared response headers of an HTTP 404 response for RemoveDownInstance
+type RemoveDownInstanceResponse404Headers struct {
+	_ [0]func()
+
+	XEtcdClusterID *string
+	XEtcdIndex     *int64
+}
+
+// RemoveDownInstanceResponse409Headers the declared response headers of an HTTP 409 response for RemoveDownInstance
+type RemoveDownInstanceResponse409Headers struct {
+	_ [0]func()
+
+	XEtcdClusterID *string
+	XEtcdIndex     *int64
+}
+
+// RemoveDownInstanceResponse503Headers the declared response headers of an HTTP 503 response for RemoveDownInstance
+type RemoveDownInstanceResponse503Headers struct {
+	_ [0]func()
+
+	RetryAfter     *int
+	XEtcdClusterID *string
+	XEtcdIndex     *int64
+}
+
+// RemoveDownInstanceResponseDefaultHeaders the declared response headers of an HTTP default response for RemoveDownInstance
+type RemoveDownInstanceResponseDefaultHeaders struct {
+	_ [0]func()
+
+	XEtcdClusterID *string
+	XEtcdIndex     *int64
+}
+
+type RemoveDownInstanceResponse struct {
+	_ [0]func()
+
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Instance
+	// JSON404 the response for an HTTP 404 `application/json` response
+	JSON404 *Error
+	// JSON409 the response for an HTTP 409 `application/json` response
+	JSON409 *Error
+	// JSON503 the response for an HTTP 503 `application/json` response
+	JSON503 *Unavailable
+	// JSONDefault the response for an HTTP default `application/json` response
+	JSONDefault *Error
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *RemoveDownInstanceResponse200Headers
+	// Headers404 the parsed response headers for an HTTP 404 response
+	Headers404 *RemoveDownInstanceResponse404Headers
+	// Headers409 the parsed response headers for an HTTP 409 response
+	Headers409 *RemoveDownInstanceResponse409Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *RemoveDownInstanceResponse503Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *RemoveDownInstanceResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r RemoveDownInstanceResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RemoveDownInstanceResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RemoveDownInstanceResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // MarkInstanceDownResponse200Headers the declared response headers of an HTTP 200 response for MarkInstanceDown
 type MarkInstanceDownResponse200Headers struct {
 	_ [0]func()
@@ -14308,6 +14735,34 @@ func (c *ClientWithResponses) UndrainHostWithResponse(ctx context.Context, host 
 		return nil, err
 	}
 	return ParseUndrainHostResponse(rsp)
+}
+
+// GetHostWithResponse Show a host's drain and instances
+//
+// Use this to see what a drain, or its end, would affect. If you may read only some services, you see a drain only if one of them has an instance on the host, and its `reason` and `user` are empty.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v2/drains/{host} (the `GetHost` operationId).
+func (c *ClientWithResponses) GetHostWithResponse(ctx context.Context, host string, params *GetHostParams, reqEditors ...RequestEditorFn) (*GetHostResponse, error) {
+	rsp, err := c.GetHost(ctx, host, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetHostResponse(rsp)
+}
+
+// HeadHostWithResponse Get the headers for a host
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with HEAD /v2/drains/{host} (the `HeadHost` operationId).
+func (c *ClientWithResponses) HeadHostWithResponse(ctx context.Context, host string, params *HeadHostParams, reqEditors ...RequestEditorFn) (*HeadHostResponse, error) {
+	rsp, err := c.HeadHost(ctx, host, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseHeadHostResponse(rsp)
 }
 
 // DrainHostWithBodyWithResponse Drain all instances on a host
@@ -15199,6 +15654,21 @@ func (c *ClientWithResponses) RegisterInstanceWithTextBodyWithResponse(ctx conte
 	return ParseRegisterInstanceResponse(rsp)
 }
 
+// RemoveDownInstanceWithResponse Remove an instance only if it is down
+//
+// If the instance has registered again, the request fails with 409 Conflict and error code 101, and nothing is changed.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with DELETE /v2/services/{name}/{id}/down (the `RemoveDownInstance` operationId).
+func (c *ClientWithResponses) RemoveDownInstanceWithResponse(ctx context.Context, name string, id string, params *RemoveDownInstanceParams, reqEditors ...RequestEditorFn) (*RemoveDownInstanceResponse, error) {
+	rsp, err := c.RemoveDownInstance(ctx, name, id, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRemoveDownInstanceResponse(rsp)
+}
+
 // MarkInstanceDownWithBodyWithResponse Mark an instance as down
 //
 // The instance leaves all lists, and is shown only with `down=true`. Its record ends when it registers again, when you delete it, or
@@ -15690,6 +16160,123 @@ func ParseUndrainHostResponse(rsp *http.Response) (*UndrainHostResponse, error) 
 			headers.XEtcdIndex = &value
 		}
 		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetHostResponse parses an HTTP response from a GetHostWithResponse call
+func ParseGetHostResponse(rsp *http.Response) (*GetHostResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetHostResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest HostState
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Error
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers GetHostResponse200Headers
+		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdClusterID = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Index"); len(values) > 0 {
+			var value int64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdIndex = &value
+		}
+		response.Headers200 = &headers
+	case rsp.StatusCode == 503:
+		var headers GetHostResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdClusterID = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Index"); len(values) > 0 {
+			var value int64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdIndex = &value
+		}
+		response.Headers503 = &headers
+	case true:
+		var headers GetHostResponseDefaultHeaders
+		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdClusterID = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Index"); len(values) > 0 {
+			var value int64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdIndex = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParseHeadHostResponse parses an HTTP response from a HeadHostWithResponse call
+func ParseHeadHostResponse(rsp *http.Response) (*HeadHostResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &HeadHostResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
 	}
 
 	return response, nil
@@ -20980,6 +21567,155 @@ func ParseRegisterInstanceResponse(rsp *http.Response) (*RegisterInstanceRespons
 		response.Headers503 = &headers
 	case true:
 		var headers RegisterInstanceResponseDefaultHeaders
+		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdClusterID = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Index"); len(values) > 0 {
+			var value int64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdIndex = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParseRemoveDownInstanceResponse parses an HTTP response from a RemoveDownInstanceWithResponse call
+func ParseRemoveDownInstanceResponse(rsp *http.Response) (*RemoveDownInstanceResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RemoveDownInstanceResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Instance
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest Error
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
+		var dest Error
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON409 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Error
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers RemoveDownInstanceResponse200Headers
+		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdClusterID = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Index"); len(values) > 0 {
+			var value int64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdIndex = &value
+		}
+		response.Headers200 = &headers
+	case rsp.StatusCode == 404:
+		var headers RemoveDownInstanceResponse404Headers
+		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdClusterID = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Index"); len(values) > 0 {
+			var value int64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdIndex = &value
+		}
+		response.Headers404 = &headers
+	case rsp.StatusCode == 409:
+		var headers RemoveDownInstanceResponse409Headers
+		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdClusterID = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Index"); len(values) > 0 {
+			var value int64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdIndex = &value
+		}
+		response.Headers409 = &headers
+	case rsp.StatusCode == 503:
+		var headers RemoveDownInstanceResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdClusterID = &value
+		}
+		if values := rsp.Header.Values("X-Etcd-Index"); len(values) > 0 {
+			var value int64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			}
+			headers.XEtcdIndex = &value
+		}
+		response.Headers503 = &headers
+	case true:
+		var headers RemoveDownInstanceResponseDefaultHeaders
 		if values := rsp.Header.Values("X-Etcd-Cluster-Id"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "X-Etcd-Cluster-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {

@@ -98,7 +98,7 @@ func TestDownInstances(t *testing.T) {
 	onInstanceRoutes(t, map[string]func(instanceRoutes){
 		"reports": instanceRoutes.downReports, "expiries": instanceRoutes.expiries, "limit": instanceRoutes.limitOfRecords,
 		"permanent": instanceRoutes.permanentInstances, "permissions": instanceRoutes.downPermissions, "flapping": instanceRoutes.flapping,
-		"empty": instanceRoutes.emptyServices,
+		"empty": instanceRoutes.emptyServices, "removal": instanceRoutes.removalIfDown,
 	})
 }
 
@@ -188,6 +188,18 @@ func (x instanceRoutes) expiries() {
 	x.expect("PUT web/a?ttl=600", "a:1", 201, `"weight":0`)
 	time.Sleep(5 * time.Second)
 	x.request("GET /v2/keys/services/web/_down/a", "", 404, "")
+}
+
+func (x instanceRoutes) removalIfDown() {
+	x.expect("DELETE web/a/down", "", 404, "no instance")
+	x.expect("PUT web/a/down", `{"reason":"sick"}`, 200, "")
+	x.expect("DELETE web/a/down", "", 200, `"reason":"sick"`)
+	x.expect("DELETE web/a/down", "", 404, "no instance")
+
+	x.expect("PUT web/a/down", `{"reason":"sick"}`, 200, "")
+	x.beforeNextWrite(func() { x.register("web/a", 3) })
+	x.expect("DELETE web/a/down", "", 409, "nothing was removed")
+	x.expectStates("web/a=3")
 }
 
 func (x instanceRoutes) limitOfRecords() {

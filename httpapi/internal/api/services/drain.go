@@ -23,7 +23,8 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// This file serves /v2/drains/HOST (internal/service/DESIGN.md, "Drained hosts"). Its refusals are in drain_checks.go.
+// This file serves /v2/drains/HOST (internal/service/DESIGN.md, "Drained hosts"). Its refusals are in drain_checks.go,
+// and its GET is in drain_read.go.
 //
 // Invariant: a weight leaves an instance and enters the host's record in one batch, and returns in one batch. So a
 // request that is cut short loses no weight, and repeating it finishes the work.
@@ -44,6 +45,12 @@ func (s *Server) handleDrain(w http.ResponseWriter, r *http.Request) {
 	w.Header()[reply.HeaderClusterID] = s.config.ClusterID
 	defer clientconn.CancelOnDisconnect(r)()
 	c := drainCall{server: s, host: route.Names(r)[0]}
+	if isRead(r) {
+		if err := c.serveState(w, r); err != nil {
+			s.config.Failures.V2(r, err).Write(w)
+		}
+		return
+	}
 	result, err := c.serve(r)
 	if err != nil {
 		s.config.Failures.V2(r, err).Write(w)
@@ -81,7 +88,7 @@ func (c *drainCall) parse(r *http.Request) error {
 	switch {
 	case r.URL.RawQuery != "":
 		return errors.New("this request takes no parameters; a PUT has reason and force in its JSON body")
-	case len(body) > 0 && r.Method == http.MethodDelete:
+	case len(body) > 0 && r.Method != http.MethodPut:
 		return errors.New("this request takes no body")
 	case len(body) > 0:
 		if err := jsonbody.DecodeAnyText(body, &c.DrainRequest); err != nil {

@@ -19,6 +19,7 @@ func TestDrainedHosts(t *testing.T) {
 		"registry": instanceRoutes.drainedRegistry, "many": instanceRoutes.drainOfMany, "pruning": instanceRoutes.pruning,
 		"rejected registry": instanceRoutes.rejectedRegistry, "lost record": instanceRoutes.lostRecord,
 		"restarts": instanceRoutes.drainedRestarts, "authors": instanceRoutes.drainAuthors, "crowd": instanceRoutes.drainedCrowd,
+		"state": instanceRoutes.hostState,
 	})
 }
 
@@ -264,6 +265,29 @@ func (x instanceRoutes) drainAuthors() {
 	if since := x.expectStates("", bob).Drains[0].Since; since.Year() == 2001 {
 		x.t.Errorf("the new reason dates from %s", since)
 	}
+}
+
+func (x instanceRoutes) hostState() {
+	const web = `{"service":"web","id":"a:1","address":"a:1","weight":5,"down":false}`
+	const db = `{"service":"db","id":"a:2","address":"a:2","weight":3,"down":true}`
+	x.register("web/a:1", 5)
+	x.register("web/b:1", 1)
+	x.expect("PUT db/a:2/down", `{"reason":"sick","weight":3}`, 200, "")
+	x.request("GET /v2/drains/a", "", 200, `{"host":"a","instances":[`+db+","+web+"]}")
+	x.request("PUT /v2/drains/a", `{"reason":"disk"}`, 200, "")
+	x.request("PUT /v2/drains/c", `{"force":true}`, 200, "")
+	x.request("GET /v2/drains/a", "", 200, `"drain":{"host":"a","reason":"disk"`)
+	x.request("GET /v2/drains/a", "", 200, db+","+web)
+	x.request("GET /v2/drains/a", `{"force":true}`, 400, "takes no body")
+
+	apitest.AddUser(x.t, x.member, "web", "/services/web/*", "/services/web/*")
+	apitest.AddUser(x.t, x.member, "other", "/other/*", "")
+	apitest.EnableAuth(x.t, x.member)
+	owner := apitest.Basic("web:pw")
+	x.request("GET /v2/drains/a", "", 200, `"drain":{"host":"a","reason":"","user":""`, owner)
+	x.request("GET /v2/drains/a", "", 200, `"instances":[`+web+"]", owner)
+	x.request("GET /v2/drains/c", "", 200, `{"host":"c","instances":[]}`, owner)
+	x.request("GET /v2/drains/a", "", 401, "", apitest.Basic("other:pw"))
 }
 
 func (x instanceRoutes) drainedCrowd() {

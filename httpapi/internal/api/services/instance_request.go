@@ -28,7 +28,8 @@ type instanceRequest struct {
 	ttl      int64 // of a PUT, in seconds
 	ttlGiven bool
 
-	outage *service.Outage // of a PUT that marks the instance as down
+	outage   *service.Outage // of a PUT that marks the instance as down
+	onlyDown bool            // of a DELETE that must not remove a registered instance
 }
 
 // registers reports whether the request is a registration or a renewal.
@@ -55,7 +56,8 @@ func parseInstanceRequest(r *http.Request) (req instanceRequest, err error) {
 		return req, err
 	}
 	req.key = root.Child(req.name).Child(req.id)
-	if pattern == route.InstanceDown {
+	req.onlyDown = pattern == route.InstanceDown && r.Method == http.MethodDelete
+	if pattern == route.InstanceDown && r.Method == http.MethodPut {
 		req.outage = &service.Outage{}
 	}
 	if err := req.parseQuery(r.URL.RawQuery); err != nil {

@@ -76,6 +76,9 @@ func (c *instanceCall) plan(ctx context.Context, old *store.Node, exact bool) (p
 	switch {
 	case old.Dir:
 		return plan{}, invalid(fmt.Errorf("the key %s is in the way: %w", c.key, skipped))
+	case c.onlyDown:
+		return plan{}, &reply.V2Error{Status: http.StatusConflict, Code: apierror.V2CompareFailed, Index: c.index,
+			Message: "Cannot remove the instance", Cause: "nothing was removed, because it is registered, and not down"}
 	case c.method == http.MethodDelete:
 		return c.planRemoval(ctx, old)
 	case skipped != nil && c.registers():
