@@ -121,19 +121,28 @@ func (p *page) offers(name string) (offered bool) {
 func (p *page) click(name string) {
 	p.t.Helper()
 	p.retry("clicking "+name, func() error {
-		var at struct{ X, Y float64 }
+		var at point
 		if err := p.ask(&at, "aim", name); err != nil {
 			return err
 		}
-		for _, kind := range []string{"mousePressed", "mouseReleased"} {
-			p.cdp("Input.dispatchMouseEvent", params{"type": kind, "x": at.X, "y": at.Y, "button": "left", "clickCount": 1}, nil)
-		}
+		p.tap(at)
 		var missed bool
 		if _ = p.ask(&missed, "missed"); missed { // it fails if the click has left the page
 			return errors.New("the control moved away")
 		}
 		return nil
 	})
+}
+
+// point is a place in the window, in CSS pixels.
+type point struct{ X, Y float64 }
+
+// tap clicks whatever is at a point.
+func (p *page) tap(at point) {
+	p.t.Helper()
+	for _, kind := range []string{"mousePressed", "mouseReleased"} {
+		p.cdp("Input.dispatchMouseEvent", params{"type": kind, "x": at.X, "y": at.Y, "button": "left", "clickCount": 1}, nil)
+	}
 }
 
 // fill replaces the text of the field with this label.

@@ -46,9 +46,13 @@ window.tester = (() => {
 
   // The page may move between aiming and clicking. A click that misses is swallowed, so that it can be repeated.
   let aimed = null;
+  // A dialog drops a click that could be the second of a double click. A user would then pause, and click again.
+  const PAUSE = 550;
+  let inDialog = null, pausedUntil = 0;
   addEventListener("click", (event) => {
     if (!aimed || !event.isTrusted) return;
     if (event.composedPath().includes(aimed)) {
+      inDialog = aimed.closest("dialog") && event;
       aimed = null;
     } else {
       event.preventDefault();
@@ -69,6 +73,7 @@ window.tester = (() => {
     },
     offers: (scope, name) => usable(scope, CONTROLS).some((e) => namesOf(e).includes(name)),
     aim(scope, name) {
+      if (performance.now() < pausedUntil) fail("the dialog has dropped the last click");
       const element = find(scope, name);
       for (const block of ["nearest", "center"]) {
         element.scrollIntoView({ block, inline: "nearest", behavior: "instant" });
@@ -81,8 +86,10 @@ window.tester = (() => {
       return fail("something covers it");
     },
     missed() {
-      const missed = Boolean(aimed);
-      aimed = null;
+      const dropped = Boolean(inDialog?.defaultPrevented);
+      if (dropped) pausedUntil = performance.now() + PAUSE;
+      const missed = dropped || Boolean(aimed);
+      aimed = inDialog = null;
       return missed;
     },
     select(scope, label) {

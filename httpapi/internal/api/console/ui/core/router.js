@@ -35,13 +35,28 @@ export function keyHref(api, key) {
   return href("keys", { api, key });
 }
 
+/** @type {Set<string>} the URLs to which go has led, until their hashchange events arrive */
+const requested = new Set();
+const navigations = new EventTarget();
+
+addEventListener("hashchange", ({ newURL }) => {
+  if (!requested.delete(newURL)) navigations.dispatchEvent(new Event("user"));
+});
+
+/** @param {() => void} listener is called when the URL is changed by Back, a link or the address bar, and not by go */
+export function onUserNavigation(listener) {
+  navigations.addEventListener("user", listener);
+}
+
 /**
  * @param {string} address a result of href
  * @param {{replace?: boolean}} options replace leaves no entry for Back
  */
 export function go(address, { replace = false } = {}) {
+  const before = location.href;
   if (replace) location.replace(address);
   else location.assign(address);
+  if (location.href !== before) requested.add(location.href);
 }
 
 /**

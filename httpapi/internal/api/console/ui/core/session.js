@@ -64,6 +64,11 @@ export function onCallerChange(listener) {
   changes.addEventListener("change", listener);
 }
 
+/** @param {() => void} listener is called before those of onCallerChange, when the user of an API is another one, or nobody */
+export function onUserChange(listener) {
+  changes.addEventListener("user", listener);
+}
+
 /**
  * Asks the server again.
  * @param {AbortSignal} [signal]
@@ -79,6 +84,7 @@ export async function refreshSession(signal) {
   answered = turn;
   outdated = false;
   const before = JSON.stringify(callers);
+  const isSameUser = callers.v2.user === v2.user && callers.v3.user === v3.user;
   Object.assign(callers, { v2, v3 });
   if (JSON.stringify(callers) === before) return;
   guardedBy.clear();
@@ -87,6 +93,7 @@ export async function refreshSession(signal) {
     if (callers[api].guardedBy) guardedBy.set(api, otherApi(api));
   }
   sets = keySets();
+  if (!isSameUser) changes.dispatchEvent(new Event("user"));
   changes.dispatchEvent(new Event("change"));
 }
 

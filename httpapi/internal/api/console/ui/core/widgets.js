@@ -165,6 +165,11 @@ export function toast(message, button) {
   }, button ? 20_000 : 3000);
 }
 
+/** @param {string} message something that the user must not miss, about an action that is over */
+export function lastingToast(message) {
+  toast(message, h("button", {}, "Dismiss"));
+}
+
 /**
  * Saves data as a file.
  * @param {string} name

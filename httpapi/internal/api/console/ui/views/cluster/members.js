@@ -113,9 +113,9 @@ function removeMember(id) {
     title: `Remove ${nameOf(member)}?`,
     content: [
       member.name !== "" && h("p", {}, "The member will stop, and cannot rejoin this cluster with its old data."),
-      effectOnQuorum(member, latest.quorum),
       id === latest.self && notice("warn", "This member is serving the console. Unless you use a gateway, open the console on another member afterwards."),
     ],
+    describe: () => effectOnQuorum(latest.members.find((m) => m.id === id) ?? member, latest.quorum),
     action: "Remove",
     danger: true,
     aside: curlButton(() => call),
