@@ -82,6 +82,7 @@ func TestE2ENarrowRole(t *testing.T) {
 	p.click("Edit")
 	p.fill("Value", "draft")
 	p.click("Sign out")
+	p.confirm("Discard and sign out")
 	p.see("Sign in")
 	p.gone("Review and save") // the next person at this tab must not see the draft
 	p.open("#/users?api=v2")

@@ -3,6 +3,7 @@
 import { fill, h } from "./dom.js";
 import { icon } from "./icons.js";
 import { accountControl } from "../views/users/account.js";
+import { draftsControl } from "../views/value/draftlist.js";
 import { themeButton } from "./theme.js";
 
 /**
@@ -36,6 +37,7 @@ export function showSidebar(bar, content) {
     h("a", { class: "brand", href: "#/keys" }, h("img", { src: "favicon.svg", alt: "", width: 28, height: 28 }), "witan"),
     h("nav", { "aria-label": "Sections" }, [...links.values()]),
     h("div", { class: "tools" },
+      draftsControl(),
       accountControl(),
       h("a", { class: "button quiet", href: "../docs/" }, icon("book"), h("span", { class: "wide" }, "API docs")),
       themeButton()));

@@ -8,7 +8,7 @@ import { go, href } from "../../core/router.js";
 import { may, mayBelow } from "../../core/session.js";
 import { badge, messageOf, notice } from "../../core/widgets.js";
 import { deleteKeys, directoryActions } from "../value/actions.js";
-import { draftEvents, draftOf } from "../value/editor.js";
+import { draftEvents, draftOf } from "../value/drafts.js";
 import { blank } from "./blank.js";
 import { breadcrumbs, searchForm } from "./controls.js";
 import { openDirectory } from "./directory.js";

@@ -8,6 +8,8 @@ import { href } from "../../core/router.js";
 import { APIS, callers, isLocked, needsSignIn, onCallerChange, otherApi, readable, refreshSession, signIn, signOut } from "../../core/session.js";
 import { spelledName } from "../../core/spaces.js";
 import { empty, field, toast } from "../../core/widgets.js";
+import { confirmSignOut } from "../value/draftlist.js";
+import { discardDrafts } from "../value/drafts.js";
 
 /** @typedef {import("../../core/api.js").Api} Api */
 
@@ -19,10 +21,18 @@ export function accountControl() {
     redraw(element,
       names && h("a", { class: "button quiet", href: "#/users", "aria-label": `Signed in as ${names}` }, icon("user"), h("span", { class: "clip" }, names)),
       credentials.size > 0
-        ? h("button", { class: "quiet", onclick: signOut }, icon("leave"), h("span", { class: "wide" }, "Sign out"))
+        ? h("button", { class: "quiet", onclick: leave }, icon("leave"), h("span", { class: "wide" }, "Sign out"))
         : APIS.some((api) => callers[api].enabled) && signInButton(undefined, ""));
   });
   return element;
+}
+
+/** @returns {Promise<void>} */
+async function leave() {
+  if (!await confirmSignOut()) return;
+  discardDrafts();
+  toast("Signed out"); // in place of one that may offer to undo this user's change
+  await signOut();
 }
 
 /**

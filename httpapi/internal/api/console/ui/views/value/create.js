@@ -8,26 +8,25 @@ import { fill, h } from "../../core/dom.js";
 import { formatBytes } from "../../core/format.js";
 import { go, href, keyHref } from "../../core/router.js";
 import { field, toast } from "../../core/widgets.js";
-import { drafts, newDraft, syntaxNotice, textArea } from "./editor.js";
+import { draftOf, setDraft } from "./drafts.js";
+import { newDraft, syntaxNotice, textArea } from "./editor.js";
 import { fileButton, keyInput, keyOf, parseTTL } from "./fields.js";
 import { jsonWarning } from "./save.js";
 import { Conflict, commit, putCalls } from "./store.js";
 
 /** @type {(api: import("./store.js").Api, dir: string) => Promise<void>} */
 export async function newKey(api, dir) {
-  // Escape closes a dialog at once, so the text is kept for the next one in this directory.
-  const id = `new ${api} ${dir}`;
-  const draft = drafts.get(id) ?? newDraft(undefined);
-  drafts.set(id, draft);
+  const draft = draftOf(api, dir, "new") ?? newDraft(undefined);
   const input = keyInput(api === "v2" ? dir.replace(/\/?$/, "/") : dir), initial = input.value;
+  input.value = draft.newKey?.name ?? initial;
   const area = textArea(draft), syntax = syntaxNotice(draft, area), source = h("div", { class: "row spread" });
-  const ttl = h("input", { name: "ttl", placeholder: "Never expires" });
-  const value = h("div", { class: "stack" }, field("Value", area), syntax, source);
-  const isDir = h("input", { type: "checkbox" });
+  const ttl = h("input", { name: "ttl", placeholder: "Never expires", value: draft.ttl });
+  const isDir = h("input", { type: "checkbox", checked: draft.newKey?.isDir });
+  const value = h("div", { class: "stack", hidden: isDir.checked }, field("Value", area), syntax, source);
   isDir.onchange = () => (value.hidden = isDir.checked);
-  /** @type {Uint8Array | undefined} */
-  let file;
-  useFile();
+  let file = draft.newKey?.file;
+  showSource();
+  for (const control of [input, isDir, area, ttl]) control.addEventListener("input", keep);
   await openDialog({
     title: "New key",
     action: "Create",
@@ -38,7 +37,7 @@ export async function newKey(api, dir) {
       field("Time to live", ttl, "Enter seconds, or a duration such as 1h 30m."),
     ],
     aside: curlButton(calls),
-    discard: () => drafts.delete(id),
+    discard,
     async submit() {
       const key = keyOf(api, input);
       const writes = calls();
@@ -47,15 +46,27 @@ export async function newKey(api, dir) {
       await commit(writes).catch((error) => {
         throw error instanceof Conflict ? new Error(`${printable(key)} already exists, and was not changed.`) : error;
       });
-      drafts.delete(id);
+      discard();
       toast("Created");
       return go(isDir.checked ? href("keys", { api, dir: key }) : keyHref(api, key));
     },
   });
 
+  /** Escape closes a dialog at once, so all fields are kept for the next one in this directory. */
+  function keep() {
+    draft.ttl = ttl.value;
+    draft.newKey = { name: input.value, isDir: isDir.checked, file };
+    setDraft(api, dir, draft, "new");
+  }
+
+  /** Ends the draft. */
+  function discard() {
+    setDraft(api, dir, undefined, "new");
+  }
+
   /** @returns {Uint8Array} */
   function content() {
-    return file ?? toBytes(draft.text);
+    return file?.bytes ?? toBytes(draft.text);
   }
 
   /** @returns {import("./store.js").Call[]} */
@@ -71,10 +82,17 @@ export async function newKey(api, dir) {
    * @param {string} name
    */
   function useFile(bytes, name = "") {
-    area.hidden = syntax.hidden = !!(file = bytes);
+    file = bytes && { bytes, name };
     if (input.value === initial) input.value += keyInput(name).value;
-    fill(source, bytes
-      ? [h("span", { class: "mono" }, `${printable(name)} · ${formatBytes(bytes.length)}`), h("button", { type: "button", onclick: () => useFile() }, "Type instead")]
+    showSource();
+    keep();
+  }
+
+  /** Shows either the file or the text. */
+  function showSource() {
+    area.hidden = syntax.hidden = Boolean(file);
+    fill(source, file
+      ? [h("span", { class: "mono" }, `${printable(file.name)} · ${formatBytes(file.bytes.length)}`), h("button", { type: "button", onclick: () => useFile() }, "Type instead")]
       : fileButton("From a file", useFile));
   }
 }

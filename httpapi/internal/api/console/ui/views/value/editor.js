@@ -1,9 +1,10 @@
-// Edits a value as text. A draft outlives its view, and ends only when it is saved or discarded.
+// Edits a value as text.
 
 import { toBytes, toText } from "../../core/bytes.js";
 import { openDialog } from "../../core/dialog.js";
 import { fill, h } from "../../core/dom.js";
 import { errorNotice, notice } from "../../core/widgets.js";
+import { isChanged } from "./drafts.js";
 import { parseTTL } from "./fields.js";
 import { errorInJSON, formatJSON, isCompactJSON, isJSON, spacedLike } from "./json.js";
 import { withLineNumbers } from "./linenumbers.js";
@@ -13,42 +14,9 @@ import { fromEditable, toEditable } from "./text.js";
 
 /** @typedef {import("./store.js").Api} Api */
 /** @typedef {import("./store.js").Entry} Entry */
-/**
- * @typedef {object} Draft
- * @property {Entry} [base]
- * @property {string} initial
- * @property {string} text
- * @property {boolean} [compact] for JSON on one line, which is edited formatted: whether it is saved on one line again
- * @property {string} expiry a choice of the editor
- * @property {string} ttl
- * @property {[number, number]} selection
- * @property {{top: number, left: number}} scroll
- */
+/** @typedef {import("./drafts.js").Draft} Draft */
 
 const LONGEST_FORMATTED = 4 << 20; // characters; a browser is slow to edit more
-
-/** @type {Map<string, Draft>} by API and key */
-export const drafts = new Map();
-
-/** Gets a "change" event when the draft of a key begins or ends. */
-export const draftEvents = new EventTarget();
-
-/** @type {(api: Api, key: string) => Draft | undefined} */
-export const draftOf = (api, key) => drafts.get(`${api} ${key}`);
-
-/** @type {(api: Api, key: string, draft: Draft | undefined) => void} */
-export function setDraft(api, key, draft) {
-  if (draft) drafts.set(`${api} ${key}`, draft);
-  else drafts.delete(`${api} ${key}`);
-  draftEvents.dispatchEvent(new Event("change"));
-}
-
-/** @type {(draft: Draft) => boolean} */
-export const isChanged = (draft) => draft.text !== draft.initial || draft.compact === false || draft.expiry !== "keep";
-
-addEventListener("beforeunload", (event) => {
-  if ([...drafts.values()].some(isChanged)) event.preventDefault();
-});
 
 /** @type {(base: Entry | undefined) => Draft} */
 export function newDraft(base) {
@@ -119,9 +87,12 @@ export function editor(api, key, draft, done) {
     expires && h("option", { value: "never" }, "Never expires"));
   expiry.value = draft.expiry;
   showExpiry();
-  const compact = h("input", { type: "checkbox", checked: draft.compact });
+  const compact = h("input", { type: "checkbox" });
   compact.onchange = () => (draft.compact = compact.checked);
-  const offerCompact = () => (compact.disabled = draft.compact === undefined || Boolean(errorInJSON(area.value)));
+  const offerCompact = () => {
+    compact.disabled = draft.compact === undefined || Boolean(errorInJSON(area.value));
+    compact.checked = Boolean(draft.compact) && !compact.disabled; // other text is saved as it was typed
+  };
   area.addEventListener("input", offerCompact);
   offerCompact();
   const element = h("form", { class: "stack editor", onsubmit: save }, warning, withLineNumbers(area), syntaxNotice(draft, area), failure,

@@ -12,7 +12,8 @@ import { empty, errorNotice, linkGroup, notice } from "../../core/widgets.js";
 import { elsewhere } from "../users/account.js";
 import { keyActions } from "./actions.js";
 import { contentView } from "./content.js";
-import { draftOf, editor, newDraft, setDraft } from "./editor.js";
+import { draftOf, setDraft } from "./drafts.js";
+import { editor, newDraft } from "./editor.js";
 import { historyView } from "./history.js";
 import { review } from "./save.js";
 import { cleanKey, read } from "./store.js";
@@ -99,8 +100,7 @@ export function mountValue(root, { api, key, params }, signal) {
 
   /** Shows the tab that the URL names. */
   function draw() {
-    // A draft has the value in it. After a sign-out it waits, unseen, for somebody with a right to the key.
-    const draft = may(api, "read", key) || may(api, "write", key) ? draftOf(api, key) : undefined;
+    const draft = draftOf(api, key);
     const inHistory = params.tab === "history", exists = entry && !entry.dir;
     editing = draft && (editing ?? editor(api, key, draft, endEditing));
     if (loaded) editing?.follow(entry);

@@ -7,6 +7,8 @@ import { openDialog } from "../../core/dialog.js";
 import { fill, h } from "../../core/dom.js";
 import { go, href, keyHref } from "../../core/router.js";
 import { command, field, messageOf, toast } from "../../core/widgets.js";
+import { prefixOf } from "../keys/paths.js";
+import { moveDrafts } from "./drafts.js";
 import { keyInput, keyOf } from "./fields.js";
 import { Conflict, commit } from "./store.js";
 import { TooLarge, plan } from "./transfer.js";
@@ -15,6 +17,7 @@ import { TooLarge, plan } from "./transfer.js";
 export function relocate(verb, api, from, isDir) {
   const input = keyInput(from), advice = h("div"), moves = verb === "Move";
   const target = () => (api === "v3" && isDir ? keyOf(api, input).replace(/\/?$/, "/") : keyOf(api, input));
+  const isMoved = (/** @type {string} */ key) => (isDir ? key.startsWith(prefixOf(api, from)) : key === from);
   return openDialog({
     title: `${verb} ${printable(from)}`,
     action: verb,
@@ -34,6 +37,7 @@ export function relocate(verb, api, from, isDir) {
         fill(advice, command(`witanctl ${api === "v3" ? "v3 " : ""}${moves ? "mv --non-atomic" : "cp -r"} -- ${paths}`));
         throw new Error("Nothing was changed, because the data is too large for one request. Use the command above, which sends several.");
       }
+      if (moves) moveDrafts(api, (key) => (isMoved(key) ? to + key.slice(from.length) : undefined));
       go(isDir ? href("keys", { api, dir: to }) : keyHref(api, to));
     },
   });
