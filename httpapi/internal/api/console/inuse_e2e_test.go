@@ -172,7 +172,7 @@ func (u inUse) services() {
 	u.see("10.0.0.5 was drained less than a minute ago: new kernel")
 	u.row("10.0.0.5:8080").see("Draining 0")
 	u.filter("")
-	u.row("10.0.0.99:8080").see("Down", "HTTP status 503", "no database")
+	u.row("10.0.0.99:8080").see("Down", "HTTP status 503")
 	u.waitFor(`document.querySelector("tbody a").text === "10.0.0.99:8080"`)
 	u.shot("in-use-service-down")
 	u.click("Remove")
@@ -243,7 +243,6 @@ func (u inUse) locks() {
 	}
 
 	u.click("All locks")
-	u.choose("API", "v2")
 	u.fill("Name or directory", "ci/render")
 	u.press("Enter")
 	u.see("Holders 2 of 2", "gpu-c Holder", "gpu-a Holder", "gpu-b Waiting 1", "open the holder's key and delete it")

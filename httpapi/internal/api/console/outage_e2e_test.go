@@ -4,6 +4,8 @@ package console_test
 
 import (
 	"net/http"
+	"slices"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -57,6 +59,12 @@ func TestE2EKeysStayVisibleWithoutAQuorum(t *testing.T) {
 	p.within("#banner").see("No quorum")
 	p.see("old")
 	p.shot("keys-no-quorum")
+
+	p.open("#/in-use?list=services")
+	p.see("No service is registered")
+	if !slices.ContainsFunc(p.requested(), func(r string) bool { return strings.Contains(r, "/v2/services?maxStale=0") }) {
+		t.Error("the list of services would fail once its own limit has passed")
+	}
 }
 
 func TestE2EErrorsAreInPlainWords(t *testing.T) {

@@ -1,6 +1,7 @@
 // Sends requests to the public API of the server that served the console.
 
 import { percentEncode } from "./bytes.js";
+import { setClock } from "./clock.js";
 import { queryString } from "./router.js";
 
 /** @typedef {"v2" | "v3"} Api */
@@ -104,6 +105,7 @@ export async function send(call, signal = actions.signal) {
   if (call.json !== undefined) headers.set("Content-Type", "application/json");
   const body = call.json === undefined ? call.body : JSON.stringify(call.json);
   const response = await fetch(urlOf(atAnyAge(call)), { method: call.method, headers, body, signal, cache: "no-store" }).catch(unanswered(signal));
+  setClock(response);
   if (response.status >= 400) throw await refusal(response);
   return response;
 }
@@ -134,7 +136,7 @@ export function hasStatus(error, ...statuses) {
  */
 function atAnyAge(call) {
   const reads = (call.method ?? "GET") === "GET" || call.method === "HEAD";
-  const ofKeys = /^v2\/(keys|search|history|events)\b/.test(call.path);
+  const ofKeys = /^v2\/(keys|search|history|events|services)\b/.test(call.path);
   if (!reads || !ofKeys || call.query?.quorum) return call;
   return { ...call, query: { maxStale: 0, ...call.query } };
 }

@@ -1,6 +1,6 @@
 // What the lists and pages of "In use" share: names, cells, figures and actions.
 
-import { fetchJSON, send, urlOf } from "../../core/api.js";
+import { fetchJSON, urlOf } from "../../core/api.js";
 import { fromBase64, percentEncode, printable, toBytes, toKey } from "../../core/bytes.js";
 import { countdown, deadlineIn } from "../../core/countdown.js";
 import { curlButton, quote } from "../../core/curl.js";
@@ -9,7 +9,7 @@ import { h } from "../../core/dom.js";
 import { formatBytes, formatCount } from "../../core/format.js";
 import { href, keyHref } from "../../core/router.js";
 import { callers, mayBelow, readable } from "../../core/session.js";
-import { badge, command, empty, linkGroup, notice, saveFile } from "../../core/widgets.js";
+import { badge, command, empty, lastingToast, linkGroup, notice, saveFile } from "../../core/widgets.js";
 import { PREVIEW_CHECKED, looksSecret, mask } from "../value/secrets.js";
 import { explained, select } from "./list.js";
 
@@ -70,6 +70,9 @@ export const keyLink = (api, key, text = key) => h("a", { class: "mono", href: k
 /** @type {(text: string) => string} */
 export const short = (text) => printable(text.replace(/^(.{120}).+/su, "$1…"));
 
+/** @type {(text: string) => string} */
+const sentence = (text) => `${printable(text.charAt(0).toUpperCase() + text.slice(1))}.`;
+
 /** @type {(item: Valued) => string} of bytes, only the first */
 export const valueOf = ({ value, valueBase64 = "" }) => value ?? toKey(fromBase64(valueBase64.slice(0, 800)));
 
@@ -79,7 +82,7 @@ export const previewOf = (name, item) => (looksSecret(name, valueOf(item).slice(
 const SHOWN_BYTES = 64 << 10;
 
 /** @type {(text: string) => HTMLElement} */
-const wholeText = (text) => h("pre", { class: "whole-value", tabindex: 0 }, text.replace(/[^\n\t]+/g, printable));
+export const wholeText = (text) => h("pre", { class: "whole-value", tabindex: 0 }, text.replace(/[^\n\t]+/g, printable));
 
 /**
  * @param {string} noun
@@ -154,18 +157,23 @@ export function readOnly(dir, what) {
  * @typedef {object} Action
  * @property {string} action the verb on the button
  * @property {string} title
- * @property {Child} content says what it means
+ * @property {Child} [content] says what it means
  * @property {() => import("../../core/api.js").Call} call
  * @property {boolean} [danger]
+ * @property {() => Promise<Child>} [describe] reads what the call would affect
+ * @property {(error: unknown) => {warning: string}} [recover] turns an error that reports a partial success into a response, and throws any other
  */
 
 /**
  * @param {Action} action
  * @param {() => void} refresh
- * @returns {HTMLElement} a button that asks, and then sends the call
+ * @returns {HTMLElement} a button that asks, sends the call, and shows the warning of its response
  */
-export function actionButton({ call, ...form }, refresh) {
-  const submit = () => send(call()).catch((error) => Promise.reject(explained(error)));
+export function actionButton({ call, recover, ...form }, refresh) {
+  const submit = async () => {
+    const response = await fetchJSON(call()).catch(recover).catch((error) => Promise.reject(explained(error)));
+    if (response?.warning) lastingToast(sentence(response.warning));
+  };
   return h("button", {
     class: form.danger ? "danger" : undefined,
     title: form.title,

@@ -53,7 +53,7 @@ function jobList(name, onlyFailed) {
       };
     },
     row: (job, refresh) => [
-      [h("span", { class: "mono" }, previewOf(name, job)), job.reason && h("p", { class: "muted reason" }, "Reason: ", short(job.reason)),
+      [h("span", { class: "mono" }, previewOf(name, job)), job.reason && h("p", { class: "muted reason" }, "Reason: ", short(job.reason.replace(/\s+/g, " "))),
         job.due && h("p", { class: "muted" }, "Due at ", formatTime(new Date(job.due)))],
       job.state === "failed" ? keyLink("v2", `${dir}/failed/${job.id}`, job.id) : h("span", { class: "mono" }, short(job.id)),
       badge(...STATES[job.state] ?? ["plain", job.state]), job.tries, job.age === undefined ? "unknown" : formatDuration(job.age),

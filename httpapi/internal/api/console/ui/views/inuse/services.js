@@ -2,14 +2,15 @@
 
 import { fetchJSON } from "../../core/api.js";
 import { printable } from "../../core/bytes.js";
+import { openDialog } from "../../core/dialog.js";
 import { h } from "../../core/dom.js";
 import { formatCount, formatTime } from "../../core/format.js";
 import { callers, mayBelow } from "../../core/session.js";
 import { badge, empty, field, notice } from "../../core/widgets.js";
 import { looksSecret, mask } from "../value/secrets.js";
-import { ageOf, drainHostButton, drainNotice, mayDrainHosts } from "./drains.js";
+import { ageOf, drainHostButton, drainNotice, mayDrainHosts, readHost } from "./drains.js";
 import { select } from "./list.js";
-import { actionButton, alarming, figures, keyLink, noneYet, pageLink, pathOf, readOnly, short, timeLeft } from "./parts.js";
+import { actionButton, alarming, figures, keyLink, noneYet, pageLink, pathOf, readOnly, short, timeLeft, wholeText } from "./parts.js";
 
 /** @typedef {import("../../core/api.js").Api} Api */
 /** @typedef {{id: string, address: string, host: string, weight: number, tags: string[], meta: Record<string, string>, ttl?: number, api?: Api, down?: Outage}} Instance */
@@ -99,10 +100,16 @@ export const services = {
 const urgency = ({ instances, down }) => (down ? 1 + Number(serving(instances) === 0) : 0);
 
 /** @type {(instance: Instance) => import("../../core/dom.js").Child} */
-function stateOf({ weight, down }) {
+function stateOf({ address, weight, down }) {
   if (!down) return badge(weight ? "good" : "warn", weight ? "Serving" : "Draining");
   return [badge("bad", "Down"), " ", h("small", { title: `Since ${formatTime(new Date(down.since))}` }, `for ${ageOf(down.since)}`),
-    h("div", { class: "reason" }, printable(down.reason)), down.output && h("small", { class: "mono" }, short(down.output))];
+    h("div", { class: "reason" }, printable(down.reason)), down.output && outputButton(address, down.output)];
+}
+
+/** @type {(address: string, output: string) => HTMLElement} the cause may be anywhere in a check's output, so it is shown whole or not at all */
+function outputButton(address, output) {
+  const onclick = () => openDialog({ title: `The output of the check of ${short(address)}`, content: wholeText(output), wide: true });
+  return h("button", { "data-about": address + output, onclick }, "Show the output");
 }
 
 /** @type {(service: Service, drains: Drain[]) => HTMLElement[]} a notice for each instance that serves on a drained host */
@@ -118,12 +125,12 @@ const evaders = ({ name, instances }, drains) => instances.filter((one) => one.w
 function actions(service, row, refresh) {
   const isHeld = row.onDrainedHost && row.weight === 0; // a new weight would have no effect yet
   return mayBelow("v2", "write", `/services/${service}`) && h("div", { class: "actions" },
-    !isHeld && actionButton(weighing(service, row), refresh),
+    !isHeld && actionButton((row.weight ? draining : undraining)(service, row), refresh),
     row.host && !row.onDrainedHost && mayDrainHosts() && drainHostButton(row.host, refresh),
     row.down && actionButton({
       action: "Remove", title: `Remove ${short(row.address)}`,
       content: h("p", {}, "The instance is no longer shown as down, and its weight is forgotten. It can still register again."),
-      call: () => ({ method: "DELETE", path: pathOf("services", service, row.id) }),
+      call: () => ({ method: "DELETE", path: pathOf("services", service, row.id, "down") }),
     }, refresh));
 }
 
@@ -138,20 +145,31 @@ function leftOut(skipped) {
     notice("warn", keyLink(api, key), `${api === "v3" ? " in v3" : ""} is ignored: ${printable(cause ? `${reason}. Cause: ${cause}` : reason)}`));
 }
 
-/**
- * @param {string} service
- * @param {Row} row
- * @returns {import("./parts.js").Action} that drains or undrains it
- */
-function weighing(service, { id, address, weight, servesAlone }) {
-  const input = h("input", { type: "number", min: 1, max: 255, value: 1, required: true });
-  const action = weight ? "Drain" : "Undrain";
+/** @type {(service: string, row: Row) => import("./parts.js").Action} */
+function draining(service, { id, address, weight, servesAlone }) {
   return {
-    action, title: `${action} ${short(address)}`,
-    content: weight
-      ? [h("p", {}, `The instance's weight changes from ${weight} to 0, so clients stop choosing it. It stays registered, and remains drained when it renews its registration.`),
-        servesAlone && notice("warn", `This is the last serving instance of ${short(service)}. After the drain, clients will find none.`)]
-      : field("Weight", input, "The instance's share of the traffic. Its previous weight was not saved."),
-    call: () => ({ method: "PATCH", path: pathOf("services", service, id), json: { weight: weight ? 0 : input.valueAsNumber } }),
+    action: "Drain", title: `Drain ${short(address)}`,
+    content: [h("p", {}, `The instance's weight changes from ${weight} to 0, so clients stop choosing it. It stays registered, and remains drained when it renews its registration.`),
+      servesAlone && notice("warn", `This is the last serving instance of ${short(service)}. After the drain, clients will find none.`)],
+    call: () => ({ method: "PATCH", path: pathOf("services", service, id), json: { weight: 0 } }),
+  };
+}
+
+/** @type {(service: string, row: Row) => import("./parts.js").Action} */
+function undraining(service, { id, address, host }) {
+  const input = h("input", { type: "number", min: 1, max: 255, value: 1, required: true });
+  return {
+    action: "Undrain", title: `Undrain ${short(address)}`,
+    content: field("Weight", input, "The instance's share of the traffic."),
+    call: () => ({ method: "PATCH", path: pathOf("services", service, id), json: { weight: input.valueAsNumber } }),
+    // The list tells of drained hosts only to a user who may read all services.
+    async describe() {
+      const { drain, instances } = host ? await readHost(host) : { drain: undefined, instances: [] };
+      const weight = instances.find((one) => one.service === service && one.id === id)?.weight;
+      if (weight) input.defaultValue = String(weight); // this does not replace what the user has typed
+      if (!drain) return weight ? notice("warn", `The instance has the weight ${weight} again.`) : h("p", {}, "The instance's previous weight was not saved.");
+      return notice("warn", `The host ${short(host)} is drained, so the instance gets no traffic until the host is undrained. `,
+        weight ? `It then gets back the weight ${weight}, unless you enter another one.` : "It then gets the weight that you enter.");
+    },
   };
 }

@@ -6,9 +6,10 @@ import { fill, h } from "../../core/dom.js";
 import { icon } from "../../core/icons.js";
 import { go, href } from "../../core/router.js";
 import { APIS, mayBelow, needsSignIn, readable } from "../../core/session.js";
-import { card, empty, linkGroup, pageHeader } from "../../core/widgets.js";
+import { empty, linkGroup, pageHeader } from "../../core/widgets.js";
 import { clean } from "../keys/paths.js";
 import { noAccess } from "../users/account.js";
+import { findCard } from "./find.js";
 import { leases } from "./leases.js";
 import { showList } from "./list.js";
 import { elections, lockAt, locks } from "./locks.js";
@@ -54,7 +55,7 @@ export function mount(root, first, signal) {
       heading && h("div", { class: "item-heading" },
         h("a", { class: "button quiet", href: href("in-use", { list: use.id }), "aria-label": `All ${use.id}` }, icon("back")), heading),
       content instanceof HTMLElement ? h("div", { class: "card" }, content) : listing?.element,
-      !heading && unlisted(use));
+      !heading && unlisted(use, life.signal));
     root.scrollTop = 0;
   }
   update(first);
@@ -96,24 +97,19 @@ const refused = (api, what, keys) => (readable(api).length === 0 ? noAccess(api,
 
 /**
  * @param {Use} use
+ * @param {AbortSignal} signal
  * @returns {import("../../core/dom.js").Child} the ways to what its route does not list
  */
-function unlisted(use) {
+function unlisted(use, signal) {
   if (use === services || use === leases) return false;
   const dir = `/${use.id}`;
   const nested = mayBelow("v2", "read", dir) && ["Names that contain a slash are not listed. You can find them in the ", keysLink("v2", dir, `keys of ${dir}`), ". "];
   if (use === queues || use === topics) return nested && h("p", { class: "muted" }, nested);
 
-  const apis = APIS.filter((api) => readable(api).some(({ below }) => below)).reverse();
-  const where = h("select", { "aria-label": "API" }, apis.map((api) => h("option", {}, api)));
-  const name = h("input", { "aria-label": "Name or directory", placeholder: "Name or directory", required: true, spellcheck: "false" });
-  const form = h("form", { class: "row other-lock" }, where, name, h("button", {}, "Show"));
-  form.onsubmit = (event) => {
-    event.preventDefault();
-    go(href("in-use", { api: where.value, lock: where.value === "v2" ? name.value.replace(/^(?!\/)/, `${dir}/`) : name.value }));
-  };
+  const readsAny = APIS.some((api) => readable(api).some(({ below }) => below));
+  const advice = h("p", { class: "muted" }, nested, "v3 locks and elections can use any prefix, so they are not listed. Enter a name here to search both APIs, or open the holder's lease.");
   return [
-    apis.length > 0 && card("Find a lock or election", form, h("p", { class: "card-body muted" }, nested, "v3 locks and elections can use any prefix, so they are not listed. Enter a name here, or open the holder's lease.")),
+    readsAny && findCard(dir, advice, signal),
     // While v2 asks for a sign-in too, one request is enough.
     needsSignIn("v3") && !needsSignIn("v2") && h("div", { class: "card" }, noAccess("v3", "v3 locks and elections"))];
 }
