@@ -154,6 +154,27 @@ const allFieldsSwitch = {
   },
 };
 
+/** @type {(text: string) => boolean} */
+function isOneJSONValue(text) {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** A plugin for Swagger UI that shows a stream of JSON values as text. Swagger UI would report that it cannot parse them. */
+const streamsAsText = {
+  wrapComponents: {
+    /** @type {(body: unknown, system: {React: React}) => (props: {content: unknown, contentType: string}) => unknown} */
+    responseBody: (body, { React }) => (props) => {
+      const isStream = /json/i.test(props.contentType) && typeof props.content === "string" && !isOneJSONValue(props.content);
+      return React.createElement(body, isStream ? { ...props, contentType: "text/plain" } : props);
+    },
+  },
+};
+
 /** Applies the theme that the user has chosen in the console. Without a choice, the system decides. */
 function applyTheme() {
   try {
@@ -177,7 +198,7 @@ async function start() {
   Reflect.get(window, "SwaggerUIBundle")({
     dom_id: "#api",
     spec: adapt(await response.json()),
-    plugins: [allFieldsSwitch],
+    plugins: [allFieldsSwitch, streamsAsText],
     /** @type {(a: Parameters<typeof idOf>[0], b: typeof a) => number} */
     operationsSorter: (a, b) => compareOperations(idOf(a), idOf(b)),
     /** @type {(request: SwaggerRequest) => SwaggerRequest} */

@@ -17,6 +17,11 @@ func TestE2EAPIDocs(t *testing.T) {
 	watch.click("Execute")
 	p.within(".live-responses-table").see(`"created": true`)
 
+	p.eval(`window.fetch = async () => new Response('{"n":1}\n{"n":2}\n', {headers: {"Content-Type": "application/json"}})`, nil)
+	watch.click("Execute")
+	p.within(".live-responses-table").see(`{"n":1} {"n":2}`)
+	p.gone("can't parse JSON")
+
 	p.navigate(p.base + "/docs/#/keys/setKey")
 	p.reload()
 	p.within(".opblock.is-open").see("400, 401, 403, 404, 408, 412, 413, 500")

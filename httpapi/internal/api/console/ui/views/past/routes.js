@@ -1,13 +1,13 @@
 // The requests that list and undo changes. Both APIs use the same parameters and responses, and in v3 an index is a revision.
 
-import { fetchJSON, hasStatus } from "../../core/api.js";
+import { ApiError, fetchJSON, hasStatus } from "../../core/api.js";
 import { fromBase64, percentEncode, toKey } from "../../core/bytes.js";
 
 /**
  * openapi.yaml describes these as ChangePage and UndoResult.
  * @typedef {{value?: string, dir?: boolean, expires?: boolean, unknown?: boolean}} KeyState
  * @typedef {{key: string, keyBase64?: string, action: "add" | "change" | "remove", old?: KeyState, new?: KeyState}} Edit
- * @typedef {{index: number, firstIndex: number, time?: string, user?: string, incomplete?: boolean, keys: Edit[]}} Change
+ * @typedef {{index: number, firstIndex: number, time?: string, user?: string, incomplete?: boolean, truncated?: boolean, keys: Edit[]}} Change
  * @typedef {{changes: Change[], next?: number, since: number, sinceTime?: string, busy?: string[]}} ChangePage
  * @typedef {"skipped" | "expiring" | "unknown" | "outside" | "kept"} Omission
  * @typedef {{code: string, text: string, keys: string[]}} Notice
@@ -49,7 +49,7 @@ export async function request(call, signal) {
   try {
     return await fetchJSON(call, signal);
   } catch (error) {
-    if (hasStatus(error, 404)) throw new Error("This change is not in the history. Changes that affect only keys with a TTL or a lease cannot be undone.");
+    if (hasStatus(error, 404)) throw new ApiError("This change is not in the history. Changes that affect only keys with a TTL or a lease cannot be undone.", 404);
     throw hasStatus(error, 400, 410, 413) && error.body.cause ? new Error(error.body.cause) : error;
   }
 }

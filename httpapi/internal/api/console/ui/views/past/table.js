@@ -43,16 +43,16 @@ export function changeTable(context) {
 
 /** @type {(context: Context, group: Change[]) => HTMLElement} */
 function expandableRow(context, group) {
-  const { index, time, user, keys } = group[0];
+  const { index, time, user, keys, incomplete } = group[0];
   // A directory is usually created or deleted along with its keys, so it is only counted when it changes alone.
   const edits = keys.every(isDirectory) ? keys : keys.filter((edit) => !isDirectory(edit));
   const names = edits.slice(0, MAX_NAMES).map((edit, i) => [i > 0 && ", ", keyName(context.dir, edit)]);
   const toggle = h("button", { "aria-expanded": false }, icon("chevron"),
-    h("span", {}, names, edits.length > MAX_NAMES && ` and ${formatCount(edits.length - MAX_NAMES)} more`));
+    h("span", {}, names, edits.length > MAX_NAMES && ` and ${atLeast(incomplete)}${formatCount(edits.length - MAX_NAMES)} more`));
   const summary = h("tr", { class: "history-row" },
     h("td", { class: "number" }, time ? formatTime(new Date(time)) : "Unknown"),
     context.api === "v2" && h("td", { class: "history-user" }, user ? markedName(user) : h("span", { class: "muted", title: "No user was recorded" }, "—")),
-    h("td", { class: "history-counts" }, group.length > 1 ? badge("warn", `Changed ${formatCount(group.length, "time")}`) : countBadges(edits)),
+    h("td", { class: "history-counts" }, group.length > 1 ? badge("warn", `Changed ${formatCount(group.length, "time")}`) : countBadges(edits, incomplete)),
     h("td", { class: "history-keys" }, toggle),
     h("td", { class: "number muted" }, index));
   const body = h("div", { class: "stack" });
@@ -67,11 +67,16 @@ function expandableRow(context, group) {
   return h("tbody", {}, summary, details);
 }
 
-/** @type {(edits: Edit[]) => (HTMLElement | string)[]} */
-function countBadges(edits) {
+/** @type {(incomplete?: boolean) => string} what precedes a count of the keys that a change lists */
+const atLeast = (incomplete) => (incomplete ? "at least " : "");
+
+/** @type {(edits: Edit[], incomplete?: boolean) => (HTMLElement | string)[]} */
+function countBadges(edits, incomplete = false) {
   return Object.entries(ACTIONS).flatMap(([action, { tone, label }]) => {
     const count = edits.filter((edit) => edit.action === action).length;
-    return count === 0 ? [] : [badge(tone, edits.length > 1 ? `${formatCount(count)} ${label.toLowerCase()}` : label), " "];
+    if (count === 0) return [];
+    const counted = `${incomplete ? "At least " : ""}${formatCount(count)} ${label.toLowerCase()}`;
+    return [badge(tone, edits.length > 1 || incomplete ? counted : label), " "];
   });
 }
 
@@ -101,8 +106,10 @@ async function showDiff(context, index, body) {
     fill(body,
       mayBelow(api, "write", dir) && revertButtons(context, change),
       change.keys.slice(0, MAX_DIFFS).map((edit) => editView(dir, edit)),
-      change.keys.length > MAX_DIFFS && h("small", {}, `Showing the first ${MAX_DIFFS} of ${formatCount(change.keys.length)} entries.`),
-      change.incomplete && notice("warn", "This change may have affected more keys, whose old values are no longer in the history."));
+      change.keys.length > MAX_DIFFS && h("small", {}, `Showing the first ${MAX_DIFFS} of ${atLeast(change.incomplete)}${formatCount(change.keys.length)} entries.`),
+      change.incomplete && notice("warn", change.truncated
+        ? "This change is too large to list in full. The history still has all of its keys."
+        : "This change may have affected more keys, whose old values are no longer in the history."));
   } catch (error) {
     fill(body, errorNotice(error, () => showDiff(context, index, body)));
   }

@@ -7,7 +7,8 @@ import { curlButton } from "../../core/curl.js";
 import { openDialog } from "../../core/dialog.js";
 import { fill, h } from "../../core/dom.js";
 import { formatCount } from "../../core/format.js";
-import { errorNotice, notice, toast } from "../../core/widgets.js";
+import { href } from "../../core/router.js";
+import { errorNotice, lastingToast, messageOf, notice, toast } from "../../core/widgets.js";
 import { ROOT } from "../keys/paths.js";
 import { changeList } from "../value/import.js";
 import { formatTotals } from "./rollback.js";
@@ -91,14 +92,14 @@ export async function undo(api, dir, index, title, refresh) {
       if (hasNotice(result, "incomplete")) partial.label.hidden = false;
       fill(preview, warnings(result), describe(api, result));
     } catch (error) {
-      if (!signal.aborted) fill(preview, errorNotice(error, plan));
+      if (!signal.aborted) fill(preview, hasStatus(error, 404) ? [errorNotice(error), rollBackAdvice(api, dir, index)] : errorNotice(error, plan));
     }
   }
 
   /** @returns {Promise<boolean>} */
   async function submit() {
     if (!shown) return false;
-    const expected = shown.counts;
+    const previewed = shown, expected = shown.counts;
     submitted = true;
     try {
       /** @type {UndoResult} */
@@ -106,7 +107,10 @@ export async function undo(api, dir, index, title, refresh) {
       if (result.counts.unknown > expected.unknown || result.counts.kept > expected.kept || result.counts.skipped > expected.skipped) {
         throw new Error("The keys in the warning above could not be reverted. All other keys were reverted.");
       }
-      toast(outcome(result));
+      // The outcome itself tells of several batches.
+      const unseen = result.notices?.filter(({ code }) => code !== "notAtomic" && !hasNotice(previewed, code)) ?? [];
+      if (unseen.length > 0) lastingToast([`${outcome(result)}.`, ...unseen.map(({ text }) => messageOf(text))].join(" "));
+      else toast(outcome(result));
       return true;
     } catch (error) {
       plan();
@@ -126,6 +130,13 @@ export async function undo(api, dir, index, title, refresh) {
 function option(text, onchange) {
   const box = h("input", { type: "checkbox", onchange });
   return { box, label: h("label", { hidden: true }, box, text) };
+}
+
+/** @type {(api: import("./routes.js").Api, dir: string, index: string) => HTMLElement} for a change that the History page does not list */
+function rollBackAdvice(api, dir, index) {
+  const before = href("past", { api, dir, at: parseInt(index, 10) - 1 });
+  return h("p", {}, "To get such keys back, open ", h("a", { href: before }, "the keys before this change"),
+    ", choose Roll back, and include the expiring keys. That also reverts later changes.");
 }
 
 /** @type {(result: UndoResult) => string} */
