@@ -17,6 +17,7 @@ func TestE2EWaysOut(t *testing.T) {
 	url := binaries.Start(t).URL
 	t.Run("large deletion", func(t *testing.T) { largeDeletion(valueStore{t, url, "v2"}) })
 	t.Run("leased keys", func(t *testing.T) { undoOfLeasedKeys(valueStore{t, url, "v3"}) })
+	t.Run("late warning", func(t *testing.T) { warningAfterThePreview(valueStore{t, url, "v2"}) })
 	t.Run("parameters", func(t *testing.T) { errorsNameNoParameters(valueStore{t, url, "v2"}) })
 	t.Run("locks", func(t *testing.T) { findALock(t, url) })
 }
@@ -45,6 +46,25 @@ func undoOfLeasedKeys(s valueStore) {
 	p.within("dialog").see("1 key will be created")
 	p.confirm("Roll back")
 	s.holds("/leased/key", "value")
+}
+
+func warningAfterThePreview(s valueStore) {
+	s.put("/warned/key", "value")
+	p := newPage(s.t, s.url)
+	p.expectStatus(http.StatusNotFound)
+	p.askToDeleteDirectory(s.api, "/warned")
+	p.confirm("Delete")
+	p.eval(`{
+		const real = fetch, notices = [{ code: "busy", text: "Some keys are left alone.", keys: [] }];
+		window.fetch = async (url, options) => {
+			const response = await real(url, options);
+			return /undo.*keysOnly/.test(url) ? Response.json({ ...await response.json(), notices }) : response;
+		};
+	}`, nil)
+	p.within(".toast").click("Undo")
+	p.within("dialog").see("1 key will be created")
+	p.confirm("Undo")
+	p.within(".toast").see("Undone. Some keys are left alone.")
 }
 
 func errorsNameNoParameters(s valueStore) {

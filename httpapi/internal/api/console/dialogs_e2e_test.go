@@ -56,7 +56,11 @@ func reviewLongValue(s valueStore, key string) (p, dialog *page) {
 	s.put(key, "old")
 	p, panel := s.open(key)
 	panel.click("Edit")
-	panel.fill("Value", strings.Repeat("line\n", 300))
+	p.eval(`{
+		const area = document.querySelector(".editor textarea");
+		area.value = "line\n".repeat(300); // as if pasted: fill would lay out the page after each line
+		area.dispatchEvent(new Event("input"));
+	}`, nil)
 	panel.click("Review and save")
 	p.within("dialog").see("The key will not expire")
 	return p, p.within("dialog")
