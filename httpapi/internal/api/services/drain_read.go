@@ -28,7 +28,7 @@ func (c *drainCall) serveState(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	l, err := Read(ctx, c.server.source, Query{Rights: rights, Quorum: true, Down: true})
+	l, err := Read(ctx, c.server.source, Query{Rights: rights, Quorum: true, Down: true, host: c.host})
 	if err != nil {
 		return err
 	}
