@@ -52,7 +52,9 @@ func (s *Server) newV3(
 	if c.Audit != nil {
 		serve = audited(guard, serve)
 	}
-	keys := v3rest.New(services, v3rest.Config{Memory: s.memory, CORS: c.CORS, Stale: s.stalePolicy(b), Closing: s.closing})
+	keys := v3rest.New(services, v3rest.Config{
+		Memory: s.memory, CORS: c.CORS, WriteTimeout: c.Limits.WriteTimeout, Stale: s.stalePolicy(b), Closing: s.closing,
+	})
 	handlers := keys.Handlers()
 	if !c.NoJSONAPI {
 		maps.Copy(handlers, v3json.New(services, v3json.Config{

@@ -71,15 +71,15 @@ func (c *call) awaitLeader(l coord.Leadership, token uint64, until time.Time) (_
 
 func (c *call) streamElection(l coord.Leadership, until time.Time) {
 	st := c.startStream(l.Index)
-	defer st.close()
+	defer st.Close()
 	st.send("", l.Index, electionOf(c.name, l))
-	for st.flush() && !coord.Passed(until) {
+	for st.Flush() && !coord.Passed(until) {
 		next, err := c.awaitLeader(l, l.Leader.Created, nextHeartbeat(until))
 		switch {
 		case err != nil:
 			return
 		case next.Leader.Created == l.Leader.Created:
-			st.heartbeat(next.Index)
+			st.Heartbeat(coord.ID(next.Index))
 		default:
 			st.send("", next.Index, electionOf(c.name, next))
 		}

@@ -154,10 +154,10 @@ func (c *call) nextMessages(feed *coord.Feed, limit int, until time.Time, values
 // streamMessages reads one message at a time, so that a notice stands where the messages are missing.
 func (c *call) streamMessages(feed *coord.Feed, until time.Time) {
 	st := c.startStream(feed.Position())
-	defer st.close()
+	defer st.Close()
 	memory := c.server.config.Memory.Share()
 	defer memory.Close()
-	for patience := coord.NoWait; st.err == nil; {
+	for patience := coord.NoWait; !st.Failed(); {
 		page, err := st.nextMessage(feed, patience, &memory)
 		if err != nil {
 			return
@@ -165,11 +165,11 @@ func (c *call) streamMessages(feed *coord.Feed, until time.Time) {
 		if len(page.Messages) > 0 {
 			st.send("", page.last, page.Messages[0])
 		} else if patience != coord.NoWait || page.Missed > 0 {
-			st.heartbeat(feed.Position())
+			st.Heartbeat(coord.ID(feed.Position()))
 		}
 		memory.Close()
 		if patience = coord.NoWait; feed.Drained() { // it never waits with events that are not flushed
-			if patience = nextHeartbeat(until); !st.flush() || coord.Passed(until) {
+			if patience = nextHeartbeat(until); !st.Flush() || coord.Passed(until) {
 				return
 			}
 		}

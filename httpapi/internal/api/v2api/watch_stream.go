@@ -1,12 +1,12 @@
 package v2api
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
-	"slices"
+	"strconv"
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
@@ -16,9 +16,6 @@ import (
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
-
-// eventStreamHeartbeat is below the idle time-outs of the usual proxies.
-const eventStreamHeartbeat = 15 * time.Second
 
 var newline = []byte("\n")
 
@@ -44,7 +41,9 @@ func (s *Server) watchWithOptions(w http.ResponseWriter, r *http.Request, key st
 		return
 	}
 	defer sub.close()
-	st := stream{server: s, ctx: r.Context(), w: w, sub: sub, options: p.read}
+	st := stream{Stream: httpserver.NewStream(w, s.config.WriteTimeout, s.config.Memory), server: s, ctx: r.Context(), sub: sub, options: p.read}
+	defer st.Close()
+	st.start(w)
 	st.serve()
 }
 
@@ -87,19 +86,16 @@ func (s *Server) rejectEventStream(w http.ResponseWriter, r *http.Request, err e
 
 // stream sends events as they happen, as lines of JSON or as server-sent events.
 type stream struct {
+	*httpserver.Stream
 	server  *Server
 	ctx     context.Context
-	w       http.ResponseWriter
 	sub     *subscription
 	options readOptions
-	err     error // the first failure to send; it ends the stream
 }
 
 // serve returns when the watch ends, the timeout is over or the client is gone.
 func (st *stream) serve() {
-	defer st.setDeadline() // for the end of the body
-	st.start()
-	for st.err == nil {
+	for !st.Failed() {
 		e, err := st.next()
 		switch {
 		case errors.Is(err, watch.ErrEnded), err != nil && errors.As(err, new(*reply.V2Error)): // the next request is told why
@@ -111,9 +107,9 @@ func (st *stream) serve() {
 		case e != nil:
 			st.sendEvent(e)
 		case st.options.eventStream:
-			st.sendPosition(": heartbeat\n")
+			st.Heartbeat(st.position())
 		default:
-			st.write(newline)
+			st.Send(newline)
 		}
 		if deadline := st.sub.deadline; !deadline.IsZero() && time.Now().After(deadline) {
 			return // a busy stream never reaches the timeout in next
@@ -121,17 +117,15 @@ func (st *stream) serve() {
 	}
 }
 
-func (st *stream) start() {
-	startResponse(st.w.Header(), st.sub.result, -1)
-	st.w.Header()["X-Accel-Buffering"] = noBuffering
+func (st *stream) start(w http.ResponseWriter) {
+	startResponse(w.Header(), st.sub.result, -1)
 	if !st.options.eventStream {
-		st.w.WriteHeader(http.StatusOK)
+		w.WriteHeader(http.StatusOK)
 		return
 	}
-	st.options.heartbeat = cmp.Or(st.options.heartbeat, eventStreamHeartbeat)
-	httpserver.StartEventStream(st.w)
-	st.w = reply.ASCIIEvents(st.w)
-	st.sendPosition(httpserver.EventStreamRetry)
+	st.options.heartbeat = cmp.Or(st.options.heartbeat, httpserver.Heartbeat)
+	st.StartEvents()
+	st.Begin(st.position())
 }
 
 // next returns the next event, or nil when a heartbeat is due. It flushes only before it waits, so
@@ -140,55 +134,32 @@ func (st *stream) next() (*store.Event, error) {
 	if e, err := st.sub.poll(); e != nil || err != nil {
 		return e, err
 	}
-	client := http.NewResponseController(st.w)
-	st.setDeadline()
-	if client.Flush() != nil {
+	if !st.Flush() {
 		return nil, watch.ErrEnded
 	}
-	_ = client.SetWriteDeadline(time.Time{}) // unsupported without a connection
 	if st.options.heartbeat == 0 {
 		return st.sub.next(nil)
 	}
 	return st.sub.next(time.After(st.options.heartbeat))
 }
 
-// sendPosition sends a line and an id without an event. A browser resumes from
-// that id, even if it has had no event yet or its last one has left the history.
-func (st *stream) sendPosition(line string) {
-	st.write(fmt.Appendf(nil, "%sid: %d\n\n", line, st.sub.position()))
-}
+func (st *stream) position() string { return strconv.FormatUint(st.sub.position(), 10) }
 
 // sendLastPosition lets the clients of a member that shuts down resume from the present, and not from their last heartbeat.
 func (st *stream) sendLastPosition() {
 	if st.options.eventStream && st.server.config.Closing.Err() != nil {
-		st.sendPosition("")
+		st.Position(st.position())
 	}
 }
 
 func (st *stream) sendEvent(e *store.Event) {
-	share := st.server.config.Memory.Share()
-	defer share.Close()
-	var line []byte
-	line, st.err = encodeWatched(e, st.options.base64, func(bytes int) error { return share.Await(st.ctx, bytes) })
-	if st.options.eventStream {
-		st.write(fmt.Appendf(nil, "id: %d\nevent: %s\ndata: ", e.Index, e.Action), line, newline)
-	} else {
-		st.write(line)
+	line, err := encodeWatched(e, st.options.base64, func(size int) error { return st.Reserve(st.ctx, size) })
+	switch {
+	case err != nil:
+		st.Fail(err)
+	case st.options.eventStream:
+		st.Event(strconv.FormatUint(e.Index, 10), e.Action.String(), bytes.TrimSuffix(line, newline))
+	default:
+		st.Send(line)
 	}
-}
-
-// write sends the parts, unless the stream has failed.
-func (st *stream) write(parts ...[]byte) {
-	for _, part := range parts {
-		for chunk := range slices.Chunk(part, reply.Chunk) {
-			if st.err == nil {
-				st.setDeadline()
-				_, st.err = st.w.Write(chunk)
-			}
-		}
-	}
-}
-
-func (st *stream) setDeadline() {
-	_ = http.NewResponseController(st.w).SetWriteDeadline(time.Now().Add(st.server.config.WriteTimeout)) // unsupported without a connection
 }

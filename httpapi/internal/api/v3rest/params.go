@@ -24,10 +24,8 @@ const (
 	defaultLimit = 1000
 	maxLimit     = 10_000
 
-	// defaultHeartbeat is below the idle time-outs of the usual proxies. minHeartbeat bounds the writes
-	// that an idle stream can cause.
-	defaultHeartbeat = 15 * time.Second
-	minHeartbeat     = 100 * time.Millisecond
+	// minHeartbeat bounds the writes that an idle stream can cause.
+	minHeartbeat = 100 * time.Millisecond
 )
 
 // op is what a request does. The values are bits, so that they form sets.

@@ -44,6 +44,9 @@ type Config struct {
 	Memory *budget.Budget  // for large responses
 	CORS   httpserver.CORS // the origins whose pages may make changes
 
+	// WriteTimeout limits each write of a stream.
+	WriteTimeout time.Duration
+
 	// Stale limits the age of the copy for waits that have no maxStale.
 	Stale rest.StalePolicy
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"net/http"
+	"strconv"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -27,8 +28,9 @@ type waiter struct {
 	*request
 	stream  grpc.ServerStream
 	watcher v3kv.Watcher
-	share   budget.Share // for the events that are being sent
-	begun   bool         // the response's header is written
+	share   budget.Share       // for the events of a long poll
+	begun   bool               // the response's header is written
+	out     *httpserver.Stream // for server-sent events, once they have begun
 
 	// What next has found: events, or else the reader of a large revision, or neither.
 	events []*mvccpb.Event
@@ -41,7 +43,7 @@ func (q *request) wait() error {
 	create := &pb.WatchCreateRequest{StartRevision: q.revision}
 	create.Key, create.RangeEnd = q.keys()
 	t := &waiter{request: q, share: q.config.Memory.Share()}
-	defer t.release()
+	defer t.close()
 	var compacted *v3kv.CompactedError
 	r := &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: create}}
 	err := callStream(q, pb.Watch_Watch_FullMethodName, r, func(stream grpc.ServerStream, r *pb.WatchRequest) error {
@@ -117,6 +119,14 @@ func (t *waiter) release() {
 	t.share.Close()
 }
 
+// close ends the request.
+func (t *waiter) close() {
+	t.release()
+	if t.out != nil {
+		t.out.Close()
+	}
+}
+
 // eachEvent passes the events that next has found to encode, which writes to b.
 func (t *waiter) eachEvent(b *v3http.Buffer, encode func(*mvccpb.Event)) error {
 	for _, e := range t.events {
@@ -137,17 +147,13 @@ func (t *waiter) eachEvent(b *v3http.Buffer, encode func(*mvccpb.Event)) error {
 	return nil
 }
 
-// hold accounts for t.events.
-func (t *waiter) hold(ctx context.Context) error {
+// size returns about the memory of t.events.
+func (t *waiter) size() (bytes int) {
 	const eventBytes = 200 // without the key and the value
-	size := 0
 	for _, e := range t.events {
-		size += eventBytes + len(e.Kv.Key) + len(e.Kv.Value)
+		bytes += eventBytes + len(e.Kv.Key) + len(e.Kv.Value)
 	}
-	if size <= reply.Chunk {
-		return nil
-	}
-	return t.share.Wait(ctx, size)
+	return bytes
 }
 
 // longPoll responds with the next events. The status depends on the outcome, so the header is not sent
@@ -159,7 +165,7 @@ func (t *waiter) longPoll(ctx context.Context) error {
 	}
 	revision := t.watcher.Position()
 	t.watcher.Close() // so that no events queue up during a slow write
-	if t.hold(ctx) != nil {
+	if size := t.size(); size > reply.Chunk && t.share.Wait(ctx, size) != nil {
 		return budget.ErrExhausted
 	}
 	t.begun = true
@@ -189,31 +195,25 @@ func (t *waiter) longPoll(ctx context.Context) error {
 // sendEvents sends a server-sent event for each changed key. An id is a promise that all events up to
 // that revision were sent, so it comes with the last event of a revision, and with each heartbeat.
 func (t *waiter) sendEvents(ctx context.Context) error {
-	heartbeat := max(cmp.Or(t.heartbeat, defaultHeartbeat), minHeartbeat)
+	heartbeat := max(cmp.Or(t.heartbeat, httpserver.Heartbeat), minHeartbeat)
 	t.startEventStream()
-	b := v3http.NewBuffer(t.w)
-	defer func() { b.Release() }()
-	b.Text(httpserver.EventStreamRetry)
-	endEvent(b, t.watcher.Position())
-	for b.Send() == nil && http.NewResponseController(t.w).Flush() == nil {
-		b.Release() // or each idle stream would keep a buffer as large as its largest event
+	t.out.Begin(strconv.FormatInt(t.watcher.Position(), 10))
+	for t.out.Flush() {
 		untilHeartbeat, cancel := context.WithTimeout(ctx, heartbeat)
 		err := t.next(untilHeartbeat)
 		cancel()
 		if err == nil {
-			err = t.hold(ctx)
+			err = t.out.Reserve(ctx, t.size())
 		}
-		b = v3http.NewBuffer(t.w)
 		switch {
 		case isOver(ctx):
 			return nil
 		case errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil:
-			b.Text(": heartbeat\n")
-			endEvent(b, t.watcher.Position())
+			t.out.Heartbeat(strconv.FormatInt(t.watcher.Position(), 10))
 		case err != nil:
 			return err
 		}
-		if err := t.encodeServerSent(b); err != nil {
+		if err := t.encodeServerSent(); err != nil {
 			return err
 		}
 	}
@@ -222,8 +222,10 @@ func (t *waiter) sendEvents(ctx context.Context) error {
 
 // encodeServerSent writes the events that next has found. An event is ended only when the following event shows
 // whether it needs an id.
-func (t *waiter) encodeServerSent(b *v3http.Buffer) error {
-	var open int64 // the revision of the event that is not ended yet
+func (t *waiter) encodeServerSent() error {
+	b := v3http.NewBufferTo(t.out)
+	defer b.Release() // or each idle stream would keep a buffer as large as its largest event
+	var open int64    // the revision of the event that is not ended yet
 	err := t.eachEvent(b, func(e *mvccpb.Event) {
 		if open == e.Kv.ModRevision {
 			b.Text("\n")
@@ -235,18 +237,19 @@ func (t *waiter) encodeServerSent(b *v3http.Buffer) error {
 		b.Text("\n")
 		open = e.Kv.ModRevision
 	})
-	if err == nil && open != 0 {
-		endEvent(b, open)
+	if err != nil || open == 0 {
+		return err
 	}
-	return err
+	endEvent(b, open)
+	_ = b.Send() // the stream keeps the error
+	return nil
 }
 
 func (t *waiter) startEventStream() {
 	if !t.begun {
 		t.begun = true
-		t.w.Header().Set("X-Accel-Buffering", "no")
-		httpserver.StartEventStream(t.w)
-		t.w = reply.ASCIIEvents(t.w)
+		t.out = httpserver.NewStream(t.w, t.config.WriteTimeout, t.config.Memory)
+		t.out.StartEvents()
 	}
 }
 
@@ -261,7 +264,7 @@ func (t *waiter) endEventStream(err error) error {
 	switch e := ErrorOf(err); {
 	case e.Status == http.StatusGone:
 		t.startEventStream()
-		reply.Body(t.w, append(e.Append([]byte("event: compacted\ndata: ")), "\n\n"...))
+		t.out.Event("", "compacted", e.Append(nil))
 	case t.begun: // the client connects again
 	case e.Status >= http.StatusInternalServerError:
 		httpserver.RetryEventStream(t.w, e.Text)
