@@ -93,6 +93,13 @@ func (p *copier) run(ctx context.Context, s kvclient.Client, args []string) erro
 	case (source.At(0).Dir || source.At(source.Len()-1).Key != from) && !p.recursive:
 		return fmt.Errorf("%s is a directory; add --recursive", from)
 	}
+	var doubtful doubtfulNames
+	for n := range source.All() {
+		doubtful.note(s, n.Key)
+	}
+	if err := doubtful.check(ctx, s, 0); err != nil {
+		return err
+	}
 	writes, err := p.writes(ctx, s, source, to)
 	if err != nil {
 		return err

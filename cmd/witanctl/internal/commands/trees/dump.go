@@ -23,7 +23,7 @@ func dumpCommand(app *cli.App) *cobra.Command {
 		Short: "Export a tree as JSON or YAML, which load can import",
 		Long: `Print a consistent snapshot of a tree, including TTLs, empty directories and
 hidden keys, except the records of service instances that are down. Values that
-are not valid UTF-8 are encoded in base64.
+are not valid UTF-8 are encoded in base64. Such a name makes a v2 dump fail.
 
 A v3 dump lists each key under its exact name, with its lease and the lease's
 remaining seconds. Keys that are not valid UTF-8 are also encoded in base64.`,
@@ -50,6 +50,7 @@ func dump(ctx context.Context, app *cli.App, s kvclient.Client, w *treefile.Dump
 	ordered := treefile.ListOrder[treefile.Node]{Visit: w.Add}
 	found := false
 	var unknown []string
+	var doubtful doubtfulNames
 	whole := func() error { // an incomplete dump could be loaded with --prune
 		if len(unknown) == 0 {
 			return nil
@@ -64,6 +65,7 @@ func dump(ctx context.Context, app *cli.App, s kvclient.Client, w *treefile.Dump
 		if s.Layout() == treefile.V2 && service.IsDownKey(n.Key) {
 			return nil
 		}
+		doubtful.note(s, n.Key)
 		found = found || !n.Dir
 		return ordered.Add(n.Key, n.Value, n)
 	})
@@ -73,6 +75,9 @@ func dump(ctx context.Context, app *cli.App, s kvclient.Client, w *treefile.Dump
 	}
 	if err != nil {
 		return err
+	}
+	if err := doubtful.check(ctx, s, at); err != nil {
+		return err // without its end, the dump cannot be loaded
 	}
 	return w.Finish(index)
 }
