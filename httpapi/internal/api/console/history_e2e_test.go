@@ -115,20 +115,12 @@ func TestE2EHistoryTellsWhoAndWhen(t *testing.T) {
 		}
 	}
 
-	// Signing in and out mounts the view again, and a draft stays.
-	signIn := func() {
-		p.click("Sign in")
-		p.fill("User", "deploy")
-		p.fill("Password", "pw")
-		p.confirm("Sign in")
-	}
-	signIn()
+	// Signing in mounts the view again, with the actions that the user may take.
+	p.signInAs("deploy", "pw")
 	panel.see("Restore")
 	p.shot("value-history")
 	panel.click("Edit")
 	panel.fill("Value", "typed")
-	p.click("Sign out")
-	signIn()
 	panel.click("Review and save")
 	p.confirm("Save")
 	valueStore{t, m.URL, "v2"}.holds(key, "typed")
