@@ -46,6 +46,7 @@ func TestE2EDialogs(t *testing.T) {
 	url := binaries.Start(t).URL
 	for name, part := range map[string]func(valueStore){
 		"double tap": doubleTapOnSave, "refusal": secondConfirmation, "quick user": quickUser, "back": backClosesDialogs,
+		"page behind": tapThroughDialog, "slow opening": doubleClickOnDelete,
 	} {
 		t.Run(name, func(t *testing.T) { part(valueStore{t, url, "v2"}) })
 	}
@@ -143,6 +144,41 @@ func quickUser(s valueStore) {
 	p.press("Enter")
 	p.see("Copied")
 	s.holds("/copy", "new")
+}
+
+// tapThroughDialog repeats the tap that has closed a dialog.
+func tapThroughDialog(s valueStore) {
+	s.put("/through", "old")
+	p, panel := s.open("/through")
+	panel.click("Delete key")
+	p.within("dialog").see("old")
+	confirm := p.actionAt()
+	p.tap(confirm)
+	panel.see("This key was deleted")
+	p.waitFor(`!document.querySelector("dialog")`)
+	p.eval(`document.body.addEventListener("click", () => { window.isReached = true; })`, nil)
+	p.hurry()
+	p.tap(confirm)
+	var reached bool
+	if p.eval(`Boolean(window.isReached)`, &reached); reached {
+		s.t.Error("the page has taken the tap that was meant for the dialog")
+	}
+}
+
+// doubleClickOnDelete clicks again while the dialog still waits for what it is to show.
+func doubleClickOnDelete(s valueStore) {
+	s.put("/twice", "old")
+	p, panel := s.open("/twice")
+	panel.see("old")
+	p.eval(`{
+		const button = [...document.querySelectorAll("button")].find((b) => (b.ariaLabel ?? b.title) === "Delete key");
+		button.click();
+		button.click();
+	}`, nil)
+	p.within("dialog").see("old")
+	p.confirm("Delete")
+	panel.see("This key was deleted")
+	p.waitFor(`!document.querySelector("dialog")`)
 }
 
 func backClosesDialogs(s valueStore) {

@@ -17,6 +17,7 @@ func TestE2EInstancesAndHosts(t *testing.T) {
 	m := binaries.Start(t, "--bcrypt-cost=4")
 	t.Run("removal", func(t *testing.T) { staleRemoval(t, m.URL) })
 	t.Run("clock", func(t *testing.T) { wrongClock(t, m.URL) })
+	t.Run("last", func(t *testing.T) { drainBecomesTheLast(t, m.URL) })
 	t.Run("host", func(t *testing.T) { hostDialogs(t, m.URL) })
 	t.Run("owner", func(t *testing.T) { undrainOnADrainedHost(t, m.URL) }) // last, because it enables auth
 }
@@ -53,6 +54,22 @@ func wrongClock(t *testing.T, base string) {
 	p.cdp("Page.addScriptToEvaluateOnNewDocument", params{"source": `{ const now = Date.now; Date.now = () => now() - 20 * 60_000; }`}, nil)
 	p.open("#/in-use?list=services&name=old")
 	p.waitFor(`/for (9|1\d)m/.test(document.querySelector("tbody").innerText)`)
+}
+
+func drainBecomesTheLast(t *testing.T, base string) {
+	send(t, "PUT", base+"/v2/services/pair/a?ttl=600", "10.0.0.3:80")
+	u := openService(t, base, "pair")
+	u.see("10.0.0.3:80")
+	send(t, "PUT", base+"/v2/services/pair/b?ttl=600", `{"address":"10.0.0.4:80","weight":0}`)
+	u.see("10.0.0.4:80")
+	u.click("Drain")
+	dialog := u.within("dialog")
+	dialog.see("last serving instance")
+	send(t, "PATCH", base+"/v2/services/pair/b", `{"weight":1}`)
+	dialog.click("Drain")
+	dialog.see("the details above are different now")
+	dialog.gone("last serving instance")
+	u.has("/v2/services/pair/a", `"weight":1`)
 }
 
 func hostDialogs(t *testing.T, base string) {

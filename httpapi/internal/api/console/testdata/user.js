@@ -46,13 +46,14 @@ window.tester = (() => {
 
   // The page may move between aiming and clicking. A click that misses is swallowed, so that it can be repeated.
   let aimed = null;
-  // A dialog drops a click that could be the second of a double click. A user would then pause, and click again.
+  // The console drops a click that could be the second of a double click. A user would then pause, and click again.
   const PAUSE = 550;
-  let inDialog = null, pausedUntil = 0;
+  let isDropped = false, pausedUntil = 0;
   addEventListener("click", (event) => {
     if (!aimed || !event.isTrusted) return;
     if (event.composedPath().includes(aimed)) {
-      inDialog = aimed.closest("dialog") && event;
+      isDropped = true;
+      aimed.addEventListener("click", () => { isDropped = false; }, { capture: true, once: true });
       aimed = null;
     } else {
       event.preventDefault();
@@ -73,7 +74,7 @@ window.tester = (() => {
     },
     offers: (scope, name) => usable(scope, CONTROLS).some((e) => namesOf(e).includes(name)),
     aim(scope, name) {
-      if (performance.now() < pausedUntil) fail("the dialog has dropped the last click");
+      if (performance.now() < pausedUntil) fail("the console has dropped the last click");
       const element = find(scope, name);
       for (const block of ["nearest", "center"]) {
         element.scrollIntoView({ block, inline: "nearest", behavior: "instant" });
@@ -86,10 +87,10 @@ window.tester = (() => {
       return fail("something covers it");
     },
     missed() {
-      const dropped = Boolean(inDialog?.defaultPrevented);
-      if (dropped) pausedUntil = performance.now() + PAUSE;
-      const missed = dropped || Boolean(aimed);
-      aimed = inDialog = null;
+      if (isDropped) pausedUntil = performance.now() + PAUSE;
+      const missed = isDropped || Boolean(aimed);
+      aimed = null;
+      isDropped = false;
       return missed;
     },
     select(scope, label) {

@@ -42,6 +42,8 @@ onUserChange(() => closeDialogs(":not([data-busy])"));
  * @returns {Promise<boolean>} whether it was submitted with success
  */
 export function openDialog({ title, content, describe, action, submit, aside, danger, wide, readsOnly, discard }) {
+  // A button that reads before it asks can be clicked again while it waits.
+  if ([...document.querySelectorAll("dialog[open]")].some((open) => open.ariaLabel === title)) return Promise.resolve(false);
   const effect = describe && preview(describe);
   const failure = h("div", { tabindex: -1 });
   const confirm = h("button", { class: danger ? "danger solid" : "primary", "aria-disabled": effect && true }, action);

@@ -15,14 +15,14 @@ import { actionButton, alarming, figures, keyLink, noneYet, pageLink, pathOf, re
 /** @typedef {import("../../core/api.js").Api} Api */
 /** @typedef {{id: string, address: string, host: string, weight: number, tags: string[], meta: Record<string, string>, ttl?: number, api?: Api, down?: Outage}} Instance */
 /** @typedef {{reason: string, output?: string, since: string}} Outage */
-/** @typedef {Instance & {onDrainedHost: boolean, servesAlone: boolean}} Row */
+/** @typedef {Instance & {onDrainedHost: boolean}} Row */
 /** @typedef {import("./drains.js").Drain} Drain */
 /** @typedef {{name: string, instances: Instance[], down?: Instance[]}} Service */
 
 const MOST_SKIPPED = 20;
 
 // Without auth in v2, the list is for the users of v3, even where --unprotected-api opens the keys of v2.
-/** @type {(path: string, signal: AbortSignal) => Promise<any>} */
+/** @type {(path: string, signal?: AbortSignal) => Promise<any>} */
 const read = (path, signal) => fetchJSON({ path, query: { down: true }, as: callers.v2.enabled ? "v2" : "v3" }, signal);
 
 /** @type {(instances: Instance[]) => number} */
@@ -75,9 +75,7 @@ export const services = {
       /** @type {Service & {skipped: Skipped, drains?: Drain[]}} */
       const { instances, down = [], skipped, drains = [] } = await read(pathOf("services", name), signal);
       const servingCount = serving(instances);
-      const rows = [...byAddress(down), ...byAddress(instances)].map((one) => ({
-        ...one, onDrainedHost: drains.some(({ host }) => host === one.host), servesAlone: servingCount === 1 && one.weight > 0 && !one.down,
-      }));
+      const rows = [...byAddress(down), ...byAddress(instances)].map((one) => ({ ...one, onDrainedHost: drains.some(({ host }) => host === one.host) }));
       return {
         items: select(rows, cursor, (one) => [one.id, one.address, ...one.tags, ...pairs(one)].join("\n")),
         above: [figures({ Serving: servingCount, Draining: instances.length - servingCount, Down: down.length }),
@@ -146,11 +144,20 @@ function leftOut(skipped) {
 }
 
 /** @type {(service: string, row: Row) => import("./parts.js").Action} */
-function draining(service, { id, address, weight, servesAlone }) {
+function draining(service, { id, address }) {
   return {
     action: "Drain", title: `Drain ${short(address)}`,
-    content: [h("p", {}, `The instance's weight changes from ${weight} to 0, so clients stop choosing it. It stays registered, and remains drained when it renews its registration.`),
-      servesAlone && notice("warn", `This is the last serving instance of ${short(service)}. After the drain, clients will find none.`)],
+    async describe() {
+      /** @type {Service} */
+      const { instances, down = [] } = await read(pathOf("services", service));
+      const now = [...instances, ...down].find((one) => one.id === id && one.api !== "v3");
+      if (!now) return notice("warn", "The instance is no longer registered.");
+      const servesAlone = serving(instances) === 1 && now.weight > 0 && !now.down;
+      return [
+        h("p", {}, `The instance's weight changes from ${now.weight} to 0, so clients stop choosing it. It stays registered, and remains drained when it renews its registration. You enter the weight again when you undrain it.`),
+        servesAlone && notice("warn", `This is the last serving instance of ${short(service)}. After the drain, clients will find none.`),
+      ];
+    },
     call: () => ({ method: "PATCH", path: pathOf("services", service, id), json: { weight: 0 } }),
   };
 }
