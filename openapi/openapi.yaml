@@ -926,7 +926,7 @@ paths:
         '404': { $ref: '#/components/responses/Error' }
         '409': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
-        default: { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/OtherError' }
 
   /v2/drains/{host}:
     parameters:

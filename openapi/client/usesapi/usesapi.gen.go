@@ -13925,7 +13925,7 @@ type RemoveDownInstanceResponse struct {
 	// JSON503 the response for an HTTP 503 `application/json` response
 	JSON503 *Unavailable
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Error
+	JSONDefault *OtherError
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *RemoveDownInstanceResponse200Headers
 	// Headers404 the parsed response headers for an HTTP 404 response
@@ -21630,7 +21630,7 @@ func ParseRemoveDownInstanceResponse(rsp *http.Response) (*RemoveDownInstanceRes
 		response.JSON503 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Error
+		var dest OtherError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
