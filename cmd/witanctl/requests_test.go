@@ -116,7 +116,9 @@ func TestRegisterReadsAServiceForAllItsInstances(t *testing.T) {
 		}
 	}
 	_ = cmd.Process.Kill()
-	<-exited
+	if err := <-exited; err == nil {
+		t.Error("register has ended by itself")
+	}
 	if lists >= instances { // a slow response may be asked for twice
 		t.Errorf("%d instances have listed their service %d times", instances, lists)
 	}
