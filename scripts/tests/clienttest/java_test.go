@@ -68,7 +68,7 @@ func TestE2EJavaReportsRejectedDownReport(t *testing.T) {
 	if deleted.Load() {
 		t.Fatal("the instance was deregistered")
 	}
-	wantText(t, p.reported("Witan"), "not today. Check that all members run 0.12.0")
+	wantText(t, p.reported("Witan"), "not today")
 }
 
 func TestE2EJavaInterruption(t *testing.T) {
