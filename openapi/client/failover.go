@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"sync/atomic"
 
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/util/unixsocket"
 )
 
@@ -59,6 +60,9 @@ func (c *Client) tryEndpoints(req *http.Request) (*http.Response, *url.URL, erro
 		resp, err := c.send(req, endpoint, i == len(endpoints)-1)
 		if err == nil && !isServerFailure(resp.StatusCode) {
 			return resp, endpoint, nil
+		}
+		if isPostponed(err) {
+			return nil, nil, &UnavailableError{Errors: []error{err}}
 		}
 		if !errors.Is(ctx.Err(), context.Canceled) {
 			c.demote(endpoint)
@@ -109,6 +113,9 @@ func (c *Client) send(req *http.Request, endpoint *url.URL, last bool) (*http.Re
 	}
 	err = cmp.Or(req.Context().Err(), context.Cause(ctx), err)
 	cancel(nil)
+	if isPostponed(err) {
+		return nil, err
+	}
 	if !connecting.Load() && !errors.Is(req.Context().Err(), context.Canceled) {
 		c.closeIdleConnections()
 	}
@@ -153,6 +160,8 @@ func isDeclined(resp *http.Response) bool {
 	return resp.StatusCode == http.StatusTooManyRequests ||
 		resp.StatusCode == http.StatusServiceUnavailable && resp.Header.Get("Retry-After") != ""
 }
+
+func isPostponed(err error) bool { return errors.As(err, new(*apierror.PostponedError)) }
 
 // indexOf returns the X-Etcd-Index of a response, or 0.
 func indexOf(h http.Header) uint64 {

@@ -65,6 +65,7 @@ type passwordFile struct {
 	password string
 	worked   bool      // some password was accepted, so a refusal is no mistake in the command line
 	nextTry  time.Time // zero unless password is refused
+	refused  string    // the password that caused the pause
 }
 
 // take returns the password for a request, or false if it is too early to try a refused one again.
@@ -97,6 +98,7 @@ func (f *passwordFile) accepted() {
 	}
 	f.worked = true
 	f.nextTry = time.Time{}
+	f.refused = ""
 }
 
 // replaces reads the file after a refusal, and reports whether it has another password.
@@ -114,10 +116,18 @@ func (f *passwordFile) mayWait() bool {
 	return f.worked && f.app.keepsRunning
 }
 
-// pause keeps take from handing out the password for RefusalInterval.
-func (f *passwordFile) pause() {
+// wasRefused reports whether the present pause is for this password.
+func (f *passwordFile) wasRefused(password string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	return f.refused == password
+}
+
+// pause keeps take from handing out a password for RefusalInterval.
+func (f *passwordFile) pause(refused string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.refused = refused
 	if f.nextTry.IsZero() {
 		f.app.Warnf("The password in %s is refused. Put the new one there; the file is read again every %v.", f.name, RefusalInterval)
 	}
@@ -151,7 +161,7 @@ func (f *passwordFile) interceptLogin(ctx context.Context, method string, req, r
 		if !f.mayWait() {
 			return err
 		}
-		f.pause()
+		f.pause(password)
 	}
 }
 
@@ -178,7 +188,10 @@ func (t passwordTransport) RoundTrip(req *http.Request) (*http.Response, error) 
 	}
 	password, ok := t.file.take()
 	if !ok {
-		return postponed(req), nil
+		if req.Body != nil {
+			req.Body.Close()
+		}
+		return nil, t.postponed()
 	}
 	out := req.Clone(req.Context())
 	out.SetBasicAuth(user, password)
@@ -186,7 +199,7 @@ func (t passwordTransport) RoundTrip(req *http.Request) (*http.Response, error) 
 	if err != nil {
 		return nil, err
 	}
-	if provesLogin(req, resp) {
+	if provesLogin(resp) {
 		t.file.accepted()
 	}
 	if !refusesLogin(req, resp) {
@@ -195,11 +208,16 @@ func (t passwordTransport) RoundTrip(req *http.Request) (*http.Response, error) 
 	if t.file.replaces(password) {
 		return t.repeat(out, resp)
 	}
-	if t.file.mayWait() && t.confirmsRefusal(out) {
-		t.file.pause()
-		return postponed(req), nil
+	if t.file.mayWait() && (t.file.wasRefused(password) || t.confirmsRefusal(out)) {
+		t.file.pause(password)
+		return nil, t.postponed()
 	}
 	return resp, nil
+}
+
+// postponed returns the error of a request that must wait for another password.
+func (t passwordTransport) postponed() error {
+	return &apierror.PostponedError{Reason: "the password in " + t.file.name + " is refused"}
 }
 
 // repeat sends a refused request again, or returns the refusal if the body cannot be read twice.
@@ -217,12 +235,9 @@ func (t passwordTransport) repeat(req *http.Request, refusal *http.Response) (_ 
 // confirmsRefusal reads a key as the user of a refused request, because other routes have the same words for a
 // missing permission, which must not hold up the command's other requests.
 func (t passwordTransport) confirmsRefusal(refused *http.Request) bool {
-	base, route, _ := strings.Cut(refused.URL.Path, "/v2/")
-	if strings.HasPrefix(route, "keys") {
-		return true
-	}
+	endpointPath, _, _ := strings.Cut(refused.URL.Path, "/v2/")
 	target := *refused.URL
-	target.Path, target.RawQuery = base+"/v2/keys/_login", ""
+	target.Path, target.RawQuery = endpointPath+"/v2/keys/_login", ""
 	probe := &http.Request{Method: http.MethodGet, URL: &target, Header: http.Header{"Authorization": refused.Header["Authorization"]}}
 	resp, err := t.next.RoundTrip(probe.WithContext(refused.Context()))
 	if err != nil {
@@ -237,15 +252,12 @@ func (t passwordTransport) CloseIdleConnections() {
 	(&http.Client{Transport: t.next}).CloseIdleConnections()
 }
 
-// provesLogin reports whether a response shows that the password is right. Anybody may list the members.
-func provesLogin(req *http.Request, resp *http.Response) bool {
-	switch path := req.URL.Path; {
-	case resp.StatusCode == http.StatusNotFound, resp.StatusCode == http.StatusPreconditionFailed:
-		return strings.Contains(path, "/v2/keys")
-	case resp.StatusCode < http.StatusMultipleChoices:
-		return strings.Contains(path, "/v2/") && !strings.HasSuffix(path, "/v2/members")
-	}
-	return false
+// provesLogin reports whether a response shows that the password is right. Anybody may read the members or the version,
+// but only a result from the store has an index, and a member checks the password before it asks the store.
+func provesLogin(resp *http.Response) bool {
+	isResult := resp.StatusCode < http.StatusMultipleChoices ||
+		resp.StatusCode == http.StatusNotFound || resp.StatusCode == http.StatusPreconditionFailed
+	return isResult && resp.Header.Get("X-Etcd-Index") != ""
 }
 
 // refusesLogin is IsLoginRefused for a response. It replaces the body of a 401 with a copy that needs no closing.
@@ -258,15 +270,4 @@ func refusesLogin(req *http.Request, resp *http.Response) bool {
 	resp.Body.Close()
 	resp.Body = io.NopCloser(bytes.NewReader(body))
 	return IsLoginRefused(client.CheckResponse(&http.Response{StatusCode: resp.StatusCode, Request: req, Body: io.NopCloser(bytes.NewReader(body))}))
-}
-
-// postponed stands for a refusal. Its status tells the client that the request had no effect, and may be repeated.
-func postponed(req *http.Request) *http.Response {
-	if req.Body != nil {
-		req.Body.Close()
-	}
-	return &http.Response{
-		StatusCode: http.StatusTooManyRequests, Status: "that the password is wrong", Request: req, Header: http.Header{},
-		Body: io.NopCloser(strings.NewReader(`{"message":"the password is refused"}`)),
-	}
 }

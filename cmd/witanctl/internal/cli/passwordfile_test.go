@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,18 +15,22 @@ import (
 	"github.com/witan-kv/witan/openapi/client"
 )
 
-// passwordChecker lets a user with its password use keys, and nothing else. Both refusals have the same words.
+// passwordChecker lets a user with its password use keys, and anybody list the members. Both refusals have the same words.
 type passwordChecker struct {
 	password string
 	guesses  int
 }
 
 func (p *passwordChecker) RoundTrip(req *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	if req.URL.Path == "/v2/members" {
+		return w.Result(), nil
+	}
+	w.Header().Set("X-Etcd-Index", "1")
 	_, password, _ := req.BasicAuth()
 	if password != p.password {
 		p.guesses++
 	}
-	w := httptest.NewRecorder()
 	if password != p.password || req.URL.Path == "/v2/services" {
 		w.WriteHeader(http.StatusUnauthorized)
 		_, _ = w.WriteString(`{"errorCode":110,"message":"denied","cause":"Insufficient credentials"}`)
@@ -54,6 +59,7 @@ func TestPasswordFile(t *testing.T) {
 				t.Fatalf("not true: %s", what)
 			}
 		}
+		expect("the members need no login", call("/v2/members") == nil)
 		expect("a refusal at the start is final", IsLoginRefused(call("/v2/keys/a")))
 		write("first\n")
 		expect("a changed file is used at once", call("/v2/keys/a") == nil)
@@ -64,9 +70,11 @@ func TestPasswordFile(t *testing.T) {
 		for range 50 {
 			err := call("/v2/keys/a")
 			expect("a later refusal is temporary", client.IsTemporary(err) && !errors.Is(err, client.ErrOutcomeUnknown))
+			expect("it names the file", strings.Contains(err.Error(), "the password in "+name+" is refused"))
+			expect("it claims no response", !errors.As(err, new(*client.Error)))
 			time.Sleep(RefusalInterval / 10)
 		}
-		expect("it guesses once in each interval", member.guesses == 5)
+		expect("it guesses once to confirm the refusal, and once in each interval", member.guesses == 1+5)
 		write("second")
 		expect("the new password ends it", call("/v2/keys/a") == nil)
 	})
