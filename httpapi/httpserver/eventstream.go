@@ -31,8 +31,8 @@ func AcceptsEventStream(r *http.Request) bool {
 	return BoolParameter(r, "wait")
 }
 
-// StartEventStream sends the response header for server-sent events, without a charset.
-func StartEventStream(w http.ResponseWriter) {
+// startEventStream sends the response header for server-sent events, without a charset.
+func startEventStream(w http.ResponseWriter) {
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("Content-Type", EventStreamType)
 	w.WriteHeader(http.StatusOK)
@@ -43,7 +43,7 @@ func StartEventStream(w http.ResponseWriter) {
 // a stream that ends at once. Retry-After tells a gateway to try another member.
 func RetryEventStream(w http.ResponseWriter, reason string) {
 	w.Header().Set("Retry-After", "1")
-	StartEventStream(w)
+	startEventStream(w)
 	comment := ": " + strings.Join(strings.Fields(reason), " ") + "\n"
 	_, _ = io.WriteString(w, comment+EventStreamRetry) // fails only if the client is gone
 }

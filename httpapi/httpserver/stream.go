@@ -34,7 +34,7 @@ func NewStream(w http.ResponseWriter, timeout time.Duration, memory *budget.Budg
 
 // StartEvents sends the header of server-sent events.
 func (s *Stream) StartEvents() {
-	StartEventStream(s.w)
+	startEventStream(s.w)
 	s.w = reply.ASCIIEvents(s.w)
 }
 

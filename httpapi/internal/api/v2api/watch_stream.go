@@ -75,8 +75,10 @@ func awaitEvent(w http.ResponseWriter, r *http.Request, sub *subscription, base6
 func (s *Server) rejectEventStream(w http.ResponseWriter, r *http.Request, err error) {
 	switch e := s.config.Failures.V2(r, err); {
 	case e.Code == apierror.V2EventIndexCleared:
-		httpserver.StartEventStream(w)
-		reply.Body(reply.ASCIIEvents(w), append(e.Append([]byte("event: cleared\ndata: ")), '\n'))
+		st := httpserver.NewStream(w, s.config.WriteTimeout, s.config.Memory)
+		defer st.Close()
+		st.StartEvents()
+		st.Event("", "cleared", bytes.TrimSuffix(e.Append(nil), newline))
 	case e.Status >= http.StatusInternalServerError:
 		httpserver.RetryEventStream(w, e.Cause)
 	default:
