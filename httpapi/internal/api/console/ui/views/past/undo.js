@@ -65,7 +65,7 @@ export async function undo(api, dir, index, title, refresh) {
       skipChanged: skip.box.checked,
       withoutTTL: withoutTTL.box.checked,
       deleteAdded: deleteAdded.box.checked,
-      partial: partial.box.checked || undefined, // behind a gateway, a member of 0.11.0 would reject it
+      partial: partial.box.checked,
       ...query,
     };
     return whole.box.checked ? undoCall(api, ROOT[api], { index: wholeIndex, ...options }) : undoCall(api, dir, { index, ...options });
