@@ -29,6 +29,15 @@ func HoldsPrivateKey(text string) bool { return privateKey.MatchString(text) }
 // Recipients are the public keys to which a file is encrypted. Without any, it is not encrypted.
 type Recipients []age.Recipient
 
+// CheckName refuses a file that would be named like an encrypted one without being encrypted, because people trust
+// the name when they decide where to keep it.
+func (r Recipients) CheckName(file string) error {
+	if len(r) == 0 && strings.HasSuffix(file, Suffix) {
+		return fmt.Errorf("%s would not be encrypted; add --recipient or --recipients-file, or choose a name without %s", file, Suffix)
+	}
+	return nil
+}
+
 // ReadRecipients parses keys, and those in files, one a line. Each key and each file must add a
 // recipient, so that an unset shell variable does not turn encryption off.
 func ReadRecipients(keys, files []string) (Recipients, error) {

@@ -80,6 +80,11 @@ var staleSnapshot = decision{
 	"`snapshot save` needs `--stale`",
 }
 
+var plainAgeFile = decision{
+	"0.12.0 wrote an unencrypted backup under a name that ends in .age, and exited with 0.",
+	"a name that ends in `.age`",
+}
+
 // differences is the whole list. A row that no longer applies fails the test of its file.
 var differences = []difference{
 	{"b35bae42", "keyed.txt", 10, ` GET /v2/auth/enable: 200 {"enabled":true}`, usersInForce},
@@ -89,6 +94,8 @@ var differences = []difference{
 		`{"role":"root","permissions":{"kv":{"read":["/*"],"write":["/*"]}}}]}`, usersInForce},
 	{"321c98b8", "testdata/cluster/stale.txtar", 30, "unexpected command failure", staleLimit},
 	{"321c98b8", "testdata/cluster/stale.txtar", 31, "no match for", staleLimit},
+	{"321c98b8", "testdata/script/load.txtar", 77, "unexpected command failure", plainAgeFile},
+	{"321c98b8", "testdata/script/load.txtar", 78, "no match for", plainAgeFile},
 	{"321c98b8", "testdata/restore.txtar", 7, "unexpected command failure", idsAboveIndex},
 	{"321c98b8", "testdata/restore.txtar", 8, "no match for", idsAboveIndex},
 	{"321c98b8", "testdata/restore.txtar", 10, "unexpected command failure", idsAboveIndex},

@@ -61,6 +61,9 @@ func (c *replayCommand) run(ctx context.Context, stdout, stderr io.Writer) error
 	if err != nil {
 		return err
 	}
+	if err := recipients.CheckName(c.to); err != nil {
+		return err
+	}
 	err = writeNewFile(c.to, "a replayed backup", func(f *os.File) error {
 		return recipients.Encrypt(f, func(w io.Writer) error {
 			got, err := c.source.replay(ctx, at, filepath.Dir(c.to), w, stdout, stderr)
@@ -73,7 +76,7 @@ func (c *replayCommand) run(ctx context.Context, stdout, stderr io.Writer) error
 	if err != nil {
 		return err
 	}
-	if len(recipients) == 0 && (len(c.source.identityFiles) > 0 || filepath.Ext(c.to) == agefile.Suffix) {
+	if len(recipients) == 0 && len(c.source.identityFiles) > 0 {
 		command.Warn(stderr, c.to+" is not encrypted; --recipient or --recipients-file would encrypt it")
 	}
 	fmt.Fprintf(stdout, "%s is a backup of that moment\n", c.to)

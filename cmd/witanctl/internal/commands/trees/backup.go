@@ -63,8 +63,8 @@ flags --data-dir, --wal-dir, --backup-wal-dir and --with-v3 with a warning.`,
 			if err := snapfile.CheckDestination(cmp.Or(dir, file)); err != nil {
 				return err
 			}
-			if len(recipients) == 0 && filepath.Ext(file) == agefile.Suffix {
-				app.Warnf("the backup is not encrypted without --recipient or --recipients-file.")
+			if err := recipients.CheckName(file); err != nil {
+				return err
 			}
 			switch stat, err := os.Stat(file); {
 			case file != "" && dir != "":
