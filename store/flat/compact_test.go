@@ -89,6 +89,7 @@ func TestSmallCompactionsAreFreedTogether(t *testing.T) {
 		for round, wantMiB := range []int64{11, 5, 11} {
 			write()
 			r.put("a", strings.Repeat("v", 1<<20), 0) // so that two rounds free more than twice the keys
+			time.Sleep(10 * time.Second)              // Badger's own compactions end while they may drop nothing new
 			r.do(&pb.CompactionRequest{Revision: r.Revision()})
 			time.Sleep(10 * time.Second) // for the flush too
 			v, _, err := r.engine.View(math.MaxUint64)
