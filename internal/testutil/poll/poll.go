@@ -11,8 +11,12 @@ import (
 // Limit is how long a test waits for anything before it fails.
 const Limit = time.Minute
 
-// maxPause bounds the pause between two tries, which begins at a millisecond and doubles.
-const maxPause = 20 * time.Millisecond
+// The pause between two tries begins at a millisecond, and doubles up to usualPause. A try may start a process or ask
+// a browser, so in a long wait the pause grows further, to a sixteenth of the time so far, and at most to maxPause.
+const (
+	usualPause = 20 * time.Millisecond
+	maxPause   = 200 * time.Millisecond
+)
 
 var errFalse = errors.New("still false")
 
@@ -38,12 +42,13 @@ func UntilNil(tb testing.TB, check func() error) {
 // For calls check until it returns nil or limit has passed, and returns its last result. It is for goroutines
 // that may not fail the test, and for waits that the product itself makes longer than Limit.
 func For(limit time.Duration, check func() error) error {
-	deadline := time.Now().Add(limit)
-	for pause := time.Millisecond; ; pause = min(2*pause, maxPause) {
-		late := time.Now().After(deadline) // read first: a starved test gets a last try
-		if err := check(); err == nil || late {
+	start := time.Now()
+	for pause := time.Millisecond; ; {
+		waited := time.Since(start) // read first: a starved test gets a last try
+		if err := check(); err == nil || waited > limit {
 			return err
 		}
 		time.Sleep(pause)
+		pause = min(2*pause, max(usualPause, waited/16), maxPause)
 	}
 }
