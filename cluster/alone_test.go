@@ -102,6 +102,7 @@ func TestLoneCloneHoldsUpNoEstablishedMember(t *testing.T) {
 
 func TestLoneMemberGoesOn(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	for name, prepare := range map[string]func(*testing.T, *clustertest.Cluster){
 		"recovered": func(_ *testing.T, c *clustertest.Cluster) {
 			c.Restart(2)

@@ -16,6 +16,7 @@ const (
 
 func TestRequestsResumeAfterAShortBreak(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	for name, ways := range map[string]struct{ toLeader, fromLeader simtest.Link }{
 		"both ways":       {rejected, rejected},
 		"to the leader":   {toLeader: rejected},

@@ -10,6 +10,7 @@ import (
 
 func TestSwappedEtcdFolderStopsTheStart(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	const (
 		etcdData = "mkdir -p member/snap member/wal; echo old | tee member/snap/db member/snap/1.snap member/wal/0.wal member/wal/1.wal; " +
 			"touch -t 200101010000 member/*/* member; "

@@ -368,6 +368,7 @@ func TestTTLOutlastsACrash(t *testing.T) {
 
 func TestLivingLeaderIsNotDeposed(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	between := func(c *clustertest.Cluster, a, b int, l simtest.Link) {
 		simtest.SetLinks([]*simtest.Host{c.Host(a)}, []*simtest.Host{c.Host(b)}, l)
 	}

@@ -10,6 +10,7 @@ import (
 
 func TestFlappingLinkStopsMovingLeaders(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 4})
 		flap := func() (leaders []uint64, terms uint64) {

@@ -7,12 +7,14 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/timeindex"
 )
 
 func TestVersionsSurviveTheReplacementOfEveryMember(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	forGroups(t, func(t *testing.T, groups int) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: groups, EventHistory: 5, SnapshotCount: 10})
 		set := func(key, value string, ttl int64) {

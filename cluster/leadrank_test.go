@@ -92,6 +92,7 @@ func (c *rankedCluster) expectAside(i int) {
 
 // Neither its priority nor the spreading brings a group back, even when it has no recent syncs.
 func TestSlowLeaderStepsAside(t *testing.T) {
+	simtest.Long(t)
 	runRanked(t, 3, [3]leadrank.Priority{1, 0, 0}, func(_ *testing.T, c *rankedCluster) {
 		c.awaitLeader(0)
 		c.write(25*time.Second, func(i int) bool { return i == 0 })
@@ -277,6 +278,7 @@ func TestMemberThatLagsElsewhereGetsNoLead(t *testing.T) {
 // Its heartbeats prevent an election, while clients of all members time out.
 func TestVerySlowLeaderStepsAsideSoon(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	for _, sync := range []time.Duration{400 * time.Millisecond, 669 * time.Millisecond, 950 * time.Millisecond} {
 		t.Run(sync.String(), func(t *testing.T) {
 			runRanked(t, 2, [3]leadrank.Priority{1, 0, 0}, func(t *testing.T, c *rankedCluster) {

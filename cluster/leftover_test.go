@@ -65,6 +65,7 @@ func TestLeftoverDataDirectory(t *testing.T) {
 // In each case member 0 has served alone, and must not go on doing so under a list that describes another cluster.
 func TestLeftoverDataDirectoryIsRefused(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	for name, tc := range map[string]struct {
 		before  func(*clustertest.Cluster)
 		finding string

@@ -169,6 +169,7 @@ func TestAnyOpenConnectionCarriesWrites(t *testing.T) {
 
 func TestDefaultGroupsKeepOneLeader(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3})
 		leader := func() *cluster.Node {

@@ -232,6 +232,7 @@ func TestUnsafeRemovalIsRejected(t *testing.T) {
 // A member whose data directory was wiped or rolled back is rejected.
 func TestLostAndOldDataIsRejected(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	forGroups(t, func(t *testing.T, groups int) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: groups, SnapshotCount: 20})
 		c.Stop(2)

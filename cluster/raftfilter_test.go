@@ -39,6 +39,7 @@ func TestOnlyVoterWaitsForNoElection(t *testing.T) {
 // The target gets TimeoutNow together with the last commit index, so it has entries left to apply.
 func TestTransferAmidWritesNeedsOneAttempt(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 2})
 		letLeadAll(t, c.Nodes[0])
@@ -93,6 +94,7 @@ func withStalledStore(t *testing.T, c *clustertest.Cluster, f func()) {
 // Raft holds each entry in memory until it is applied.
 func TestStalledStoreBoundsAFollowersMemory(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3})
 		host, shard := nodetest.Space(t, c.Nodes[1]).(*v3group.Group).Group.Host, groupid.Key(0).Shard

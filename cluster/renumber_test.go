@@ -104,6 +104,7 @@ func TestNumbersNeverGoBack(t *testing.T) {
 // An initial member whose clock is wrong does not choose the number, and one that starts late does not change it.
 func TestInitialMembersAgreeOnTheFirstNumber(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	simtest.Run(t, func(t *testing.T) {
 		file, _ := clustertest.Backup(t, clustertest.Start(t, clustertest.Options{}).Nodes[0])
 		c := clustertest.Prepare(t, clustertest.Options{Members: 3, Groups: 2})
@@ -186,6 +187,7 @@ func raftNumbers(t *testing.T, n *cluster.Node) map[string]uint64 {
 
 func TestTermsRiseUnderOneClusterID(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	simtest.Run(t, func(t *testing.T) {
 		file, _ := clustertest.Backup(t, clustertest.Start(t, clustertest.Options{}).Nodes[0])
 		c := clustertest.Restore(t, clustertest.Options{Members: 2}, file)

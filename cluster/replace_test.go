@@ -72,6 +72,7 @@ func TestInterruptedReplacementKeepsALearner(t *testing.T) {
 
 func TestFormerMemberLearnsWhetherItWasReplaced(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	simtest.Run(t, func(t *testing.T) {
 		c := prepareAuto(t, 1)
 		c.Restart(0, 1, 2)

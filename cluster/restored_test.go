@@ -27,6 +27,7 @@ func restoreAlone(t *testing.T, c *clustertest.Cluster, i int, file []byte) {
 
 func TestRestoredMemberGivesWayToQuorum(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	simtest.Run(t, func(t *testing.T) {
 		c := prepareJoinOnly(t, 3)
 		c.Restart(0, 1, 2)
@@ -95,6 +96,7 @@ func TestOneOfSeveralRestoredMembersRemains(t *testing.T) {
 
 func TestRestoredMemberRemembersItsRefusal(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	simtest.Run(t, func(t *testing.T) {
 		c := prepareJoinOnly(t, 3)
 		c.Restart(0, 1, 2)

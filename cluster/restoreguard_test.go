@@ -74,6 +74,7 @@ func TestMembersAreRestoredOneAfterAnother(t *testing.T) {
 
 func TestStrayMemberDoesNotLockOutARestoredOne(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	for name, tc := range map[string]struct{ served, otherHasKeys, exits, lockedOut bool }{
 		"first start beside an empty member": {exits: true},
 		"first start beside a live member":   {otherHasKeys: true, exits: true, lockedOut: true},

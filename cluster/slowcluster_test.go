@@ -17,6 +17,7 @@ import (
 
 func TestSlowDisksFailNoRequest(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	const slowestPut, slowestRead = 5 * time.Second, 7 * time.Second
 	for name, load := range map[string]struct {
 		pause time.Duration

@@ -110,6 +110,7 @@ func callEmpty(c *apitest.GRPCClient, method string) error {
 
 func TestFullServerRejectsOnlyCallsThatWait(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	waits := []string{"/etcdserverpb.Watch/Watch", "/v3lockpb.Lock/Lock", "/v3electionpb.Election/Campaign", "/v3electionpb.Election/Observe"}
 	onFullServers(t, func(t *testing.T, s fullServer) {
 		for _, rt := range route.Table {

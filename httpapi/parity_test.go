@@ -158,6 +158,7 @@ var unfinished = map[string]string{
 // must be rejected without effect.
 func TestTruncatedBody(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	for _, d := range memberAndGateway(t, 0) {
 		set(d.member, "/a", "kept")
 		_, before, _ := d.member.st.Digest()

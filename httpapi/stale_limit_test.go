@@ -39,6 +39,7 @@ func cutOffFirst(c *clustertest.Cluster) {
 
 func TestCutOffMemberServesOldKeysOnlyOnRequest(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	for _, groups := range []int{1, 2} {
 		simtest.Run(t, func(t *testing.T) {
 			c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: groups})
@@ -148,6 +149,7 @@ func TestCutOffMemberEndsPlainWatches(t *testing.T) {
 // The limit is for a lost quorum, and must not show in any lesser trouble.
 func TestStaleLimitOutlastsOrdinaryFaults(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	slowDisks := func(d time.Duration, members ...int) func(*clustertest.Cluster) {
 		return func(c *clustertest.Cluster) {
 			for _, i := range members {

@@ -62,6 +62,7 @@ func TestCutOffMemberTellsItsWaiters(t *testing.T) {
 
 func TestCutOffMemberStopsListingServices(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3})
 		address := apitest.ServeMember(t, c, 0, httpapi.Config{})

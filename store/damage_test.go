@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 	"github.com/witan-kv/witan/store/internal/badgerguard"
 	"github.com/witan-kv/witan/store/internal/sparse"
 )
@@ -50,10 +51,8 @@ func bitRots() []bitRot {
 // TestBitRot damages each file of a killed store and of a closed store. Open must return
 // ErrDamaged or the unchanged content.
 func TestBitRot(t *testing.T) {
+	simtest.Long(t)
 	for _, killed := range []bool{true, false} {
-		if testing.Short() && !killed {
-			break
-		}
 		o, whole, hash := populated(t, killed)
 		files, err := os.ReadDir(filepath.Join(o.Dir, "db-1"))
 		if err != nil {
@@ -62,9 +61,6 @@ func TestBitRot(t *testing.T) {
 		rejected := 0
 		for i, f := range files {
 			for j, rot := range bitRots() {
-				if testing.Short() && (i+j)%4 != 0 {
-					continue
-				}
 				name := fmt.Sprintf("killed=%v/%s/%s", killed, f.Name(), rot.name)
 				t.Run(name, func(t *testing.T) {
 					rng := rand.New(rand.NewPCG(uint64(i), uint64(j))) //nolint:gosec // must be repeatable
@@ -162,6 +158,7 @@ func populated(t *testing.T, killed bool) (o Options, dump []byte, hash uint64) 
 // A power cut loses the high-water mark, and then the manifest is lost too. Badger would continue
 // with only the content of its log.
 func TestManifestGoneAfterPowerCut(t *testing.T) {
+	simtest.Long(t)
 	o, _, _ := populated(t, true)
 	for _, name := range []string{"WITNESS", "MANIFEST"} {
 		if err := os.Remove(filepath.Join(o.Dir, "db-1", name)); err != nil {
@@ -223,6 +220,7 @@ func corruptFile(t *testing.T, o Options, file string, rng *rand.Rand, rot bitRo
 
 // TestScrubFindsBitRot damages the tables of a store in use. The store must stop by itself and not be opened again.
 func TestScrubFindsBitRot(t *testing.T) {
+	simtest.Long(t)
 	o, _, _ := populated(t, false)
 	s := openFor(t, o)
 	tables, err := filepath.Glob(filepath.Join(o.Dir, "db-1", "*.sst"))

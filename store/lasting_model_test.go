@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 	"github.com/witan-kv/witan/store/timeindex"
 )
 
@@ -23,6 +24,7 @@ type lastingModel struct {
 }
 
 func TestLastingVersionsAreRightOrNamedUnknown(t *testing.T) {
+	simtest.Long(t)
 	for seed := range uint64(6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			m := lastingModel{T: t, Rand: rand.New(rand.NewPCG(seed, 1)), calm: seed%3 == 0}

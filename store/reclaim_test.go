@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 	"github.com/witan-kv/witan/store/internal/stall"
 )
 
@@ -50,6 +51,7 @@ func mustReclaim(t *testing.T, s *Store, historyBytes int64, maxIndex uint64) (d
 }
 
 func TestReclaimFreesSpace(t *testing.T) {
+	simtest.Long(t)
 	const written = 5_000_000
 	for _, tc := range []struct {
 		name        string

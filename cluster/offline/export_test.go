@@ -96,6 +96,7 @@ func TestExport(t *testing.T) {
 // A change of users that was acknowledged is in the export of a member that is killed at that moment.
 func TestExportAfterCrashHasUsers(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	for _, members := range []int{1, 3} {
 		simtest.Run(t, func(t *testing.T) {
 			c := clustertest.Start(t, clustertest.Options{Members: members})

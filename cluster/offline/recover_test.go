@@ -178,11 +178,9 @@ var recoveries = map[string]func(t *testing.T, c *clustertest.Cluster, member in
 // A change that is only in the tail of a log may have been acknowledged.
 func TestRecoveryKeepsTheTail(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	for name, ch := range keptChanges {
 		t.Run(name, func(t *testing.T) {
-			if testing.Short() && name != "a v2 key" && name != "a v3 user" {
-				t.Skip("it recovers a member five times, and -short is set")
-			}
 			t.Parallel()
 			simtest.Run(t, func(t *testing.T) {
 				c, member, dir := tailOf(t, ch)
@@ -234,6 +232,7 @@ func TestInterruptedRecoveryWithDamagedLog(t *testing.T) {
 
 func TestRecoveryIgnoresTheTailsMembers(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	for name, ch := range map[string]change{
 		"its own removal": {
 			func(ctx context.Context, _ *testing.T, n *cluster.Node) error {
@@ -268,6 +267,7 @@ func TestRecoveryIgnoresTheTailsMembers(t *testing.T) {
 // The dry run prefers the directory with an acknowledged write in its tail, even to the longer tail of a deposed leader.
 func TestSurveyComparesTails(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3})
 		nodetest.Space(t, c.Nodes[0])

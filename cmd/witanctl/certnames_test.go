@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/witan-kv/witan/internal/clusterkey"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 	"github.com/witan-kv/witan/internal/testutil/tlsserver"
 	"github.com/witan-kv/witan/internal/testutil/tlstest"
 )
@@ -35,6 +36,7 @@ const (
 // certificate, so the certificate must be for the domain, unless the user has chosen to trust DNS.
 func TestCertificateNameAfterSRVLookup(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	a := newAuthorities(t)
 	for _, tt := range []struct{ line, accepted, rejected string }{
 		{"get /k -D domain.test --ca-file ca.crt -u root:secret", srvDomain, srvTarget},
@@ -75,6 +77,7 @@ func TestCertificateNameAfterSRVLookup(t *testing.T) {
 // --discovery-srv, it needs one for the domain instead, unless the user trusts DNS.
 func TestCertificateNameOfListedMember(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	a := newAuthorities(t)
 	for _, tt := range []struct{ line, first, accepted, rejected string }{
 		{"get /k --endpoints $URL --ca-file ca.crt -u root:secret", givenHost, listedHost, givenHost},

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // The global flags of etcdctl 3.7: those that witanctl also takes in v2, and the others.
@@ -103,6 +104,7 @@ func expectAPI(t *testing.T, app cli.App, line string, want cli.API) {
 }
 
 func TestEveryFlagOfEtcdctlFindsItsAPI(t *testing.T) {
+	simtest.Long(t)
 	t.Setenv("WITANCTL_API", "")
 	t.Setenv("ETCDCTL_API", "")
 	etcdctl := cli.App{CalledAs: "etcdctl"}

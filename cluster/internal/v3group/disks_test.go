@@ -16,6 +16,7 @@ import (
 // Members 0 to 2 vote, and member 3 is a learner.
 func TestOnlyAQuorumsNeedCompactsTheHistory(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	const size, nearlyFull = 256 << 20, 40 << 20
 	for name, tc := range map[string]struct {
 		full                            []int

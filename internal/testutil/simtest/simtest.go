@@ -59,7 +59,7 @@ func Run(t *testing.T, test func(t *testing.T)) {
 func Long(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("it is a long simulation, and -short is set")
+		t.Skip("it takes long, and -short is set")
 	}
 }
 

@@ -4,11 +4,14 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 // TestEtcdFlags sets every flag of etcd 2.3 to 3.6 to its default, as a flag, as a variable and in
 // a file, and expects no warning. With another value, an ignored flag causes exactly one, with a reason.
 func TestEtcdFlags(t *testing.T) {
+	simtest.Long(t)
 	list, err := os.ReadFile("testdata/etcd-flags.txt")
 	if err != nil {
 		t.Fatal(err)

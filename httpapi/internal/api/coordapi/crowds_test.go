@@ -5,10 +5,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/witan-kv/witan/internal/testutil/simtest"
 )
 
 func TestCrowdsOfUses(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	onUses(t, testBarrierCrowdTimesOut, testBarrierCrowdPasses, testReadyJobs)
 }
 

@@ -74,6 +74,7 @@ func sleepPastBeat(atLeast time.Duration) {
 
 func TestRenewalsOfAllMembersShareAnEntry(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	withLeaseCluster(t, func(t *testing.T, c leaseCluster) {
 		const clients, interval = 90, 10 * time.Second / 3
 		var running sync.WaitGroup
@@ -98,6 +99,7 @@ func TestRenewalsOfAllMembersShareAnEntry(t *testing.T) {
 
 func TestLeasesThatAreRenewedInTurn(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	for way, limit := range map[string]time.Duration{
 		"one stream": 50 * time.Millisecond, "one connection": 50 * time.Millisecond, "from afar": 50 * time.Millisecond,
 		"many connections": 4 * time.Second, // they look like timers, but lose no lease
@@ -159,6 +161,7 @@ func TestMostUrgentRenewalEndsTheWait(t *testing.T) {
 
 func TestDeadClientsLeaseEndsInTime(t *testing.T) {
 	t.Parallel()
+	simtest.Long(t)
 	withLeaseCluster(t, func(t *testing.T, c leaseCluster) {
 		for member := range c.Nodes {
 			client := c.dial(member)
