@@ -96,10 +96,11 @@ TEST_ENV := $(QUICK_BUILD) $(REUSE_MEMORY) $(TMP_IN_MEMORY)
 
 # The simulation, and every package outside scripts. The slowest come first, so that no core is idle at the end.
 PRODUCT := ./scripts/torture/simulation ./cluster/... ./cmd/... ./httpapi/... ./store/... ./watch/... ./openapi/... ./internal/...
+TESTED  := ./scripts/tests/repotest $(PRODUCT)
 
-test compile: PKG = ./scripts/tests/repotest $(PRODUCT)
+test compile: PKG = $(TESTED)
 
-# -short          skips the largest inputs and most tests with real processes, which make check runs
+# -short          skips the largest inputs and most tests with real processes, which make test-whole runs
 # -p, -parallel   keep two cores busy while some tests wait
 # -vet=off        leaves go vet to make lint
 .PHONY: test

@@ -71,7 +71,7 @@ tags: ## give each release in scripts/releases.txt its git tag
 .PHONY: deploytest
 deploytest: PKG := ./scripts/tests/deploytest
 deploytest: ## run the packages, docs/operations.md, the Compose demo, the pods of the StatefulSet and the clients of DNS; it needs root and Docker
-	CGO_ENABLED=0 go test $(QUICK_GCFLAGS) -timeout 1h $(call TAGGED,TestLong)
+	CGO_ENABLED=0 go test $(QUICK_GCFLAGS) -p 1 -timeout 1h $(call TAGGED,TestLong)
 
 .PHONY: manifests
 manifests: ## check the Helm chart and the Kubernetes manifests; ARGS=-update generates the manifests from the chart

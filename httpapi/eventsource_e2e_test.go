@@ -30,7 +30,7 @@ source.addEventListener("create", e => report(JSON.parse(e.data).node.value));
 // TestE2EEventSourceResumes kills the member that a browser listens to. The
 // browser must get what was written meanwhile, once.
 func TestE2EEventSourceResumes(t *testing.T) {
-	chromium := binaries.Program(t, "chromium")
+	chromium := binaries.Chromium(t)
 	members := binaries.StartCluster(t, 3, "--cors", "*")
 	var seen simtest.Log
 	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

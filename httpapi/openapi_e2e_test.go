@@ -112,7 +112,7 @@ func expectOutput(t *testing.T, want, program string, args ...string) {
 // TestE2EDocsPage sends requests from /docs/ in a browser, below a path of a reverse proxy. The proxy
 // appends testdata/docs_page.js to the page's script.
 func TestE2EDocsPage(t *testing.T) {
-	chromium := binaries.Program(t, "chromium")
+	chromium := binaries.Chromium(t)
 	member, err := url.Parse(binaries.Start(t).URL)
 	if err != nil {
 		t.Fatal(err)

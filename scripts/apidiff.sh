@@ -9,7 +9,7 @@ fail() { echo "apidiff: $*" >&2; exit 1; }
 module=github.com/witan-kv/witan
 packages=(openapi/client openapi/client/{recipe,api,v3keys,usesapi} httpapi/witantest)
 tools=$PWD/bin/tools
-[ -x "$tools/oasdiff" ] && [ -x "$tools/apidiff" ] || fail "the tools are missing; run make spec"
+[ -x "$tools/oasdiff" ] && [ -x "$tools/apidiff" ] || fail "the tools are missing; run make apidiff"
 
 base=${1:-$(awk '/^[0-9a-f]/ { last = $1 } END { print last }' scripts/releases.txt)}
 old=$(scripts/release-source.sh "$base")

@@ -46,8 +46,11 @@ imports: ## check which package imports which, and what comments and pages cite
 	$(QUICK_BUILD) go test -count=1 -vet=off ./scripts/tests/repotest
 
 .PHONY: spec
-spec: bin/tools/oasdiff bin/tools/apidiff ## validate the OpenAPI documents, and fail if they or a Go name break users of a release (BASE=commit for another)
+spec: apidiff ## validate the OpenAPI documents, and run make apidiff
 	$(QUICK_BUILD) go test -count=1 -vet=off -run '^TestDocument' ./httpapi ./scripts/gen/appspec
+
+.PHONY: apidiff
+apidiff: bin/tools/oasdiff bin/tools/apidiff ## fail if an OpenAPI document or a Go name breaks users of the last release (BASE=commit for another)
 	$(TEST_ENV) scripts/apidiff.sh $(BASE)
 
 .PHONY: generated

@@ -1,19 +1,20 @@
 # The tests beyond make test: the tiers make check and make long, and their parts. The Makefile includes this file.
 
+# With make test, these are the jobs of .github/workflows/ci.yml.
 .PHONY: check
-check: generated check-source check-processes check-torture test-large test-whole ## run all checks that a change must pass, beside make test
+check: generated check-source check-processes e2e-main test-whole ## run all checks that a change must pass, beside make test
 
-# These have no time-outs, so .ci/run lets them use the CPU that check-processes leaves.
+# These have no short time-outs, so .ci/run lets them use the CPU that check-processes leaves.
 .PHONY: check-source
 check-source:
-	@BASE=$(RELEASE) scripts/parts.sh fmt shellcheck console lint-clients lint-generators lint-etcd-clients lint lint-modules spec
+	@BASE=$(RELEASE) scripts/parts.sh fmt shellcheck console lint-clients lint-generators lint-etcd-clients lint lint-modules apidiff
 
-# The binaries are compiled like the tests, which saves compiling everything once more. make long builds the shipped ones.
-.PHONY: check-processes check-torture
-check-processes check-torture: export BUILD_FLAGS := $(QUICK_GCFLAGS)
+# These wait much of the time. The binaries are compiled like the tests, which saves compiling everything once more.
+# make long builds the shipped ones.
+.PHONY: check-processes
+check-processes: export BUILD_FLAGS := $(QUICK_GCFLAGS)
 check-processes:
-	@scripts/parts.sh e2e-main conformance v3test
-check-torture: torture
+	@scripts/parts.sh test-scripts conformance v3test torture
 
 # These parts run weekly, and when their subject changes (docs/internals/contributing.md).
 WEEKLY := every-step firefox fuzz torture-soak
@@ -49,12 +50,13 @@ RACE_ENV := $(REUSE_MEMORY) $(TMP_IN_MEMORY) CGO_CFLAGS=-O0 GORACE=atexit_sleep_
 RACE     := -race '-gcflags=all=-dwarf=false -c=1'
 
 # Without -short these packages mostly repeat their work on more data, which takes four times as long under the
-# race detector. So make race-short runs their short form with it, and make test-large their whole form without.
+# race detector. So make race-short runs their short form with it, and make test-whole their whole form without.
 LARGE := ./store/... ./cmd/witanctl/internal/plan
 
 # The slowest packages start first, or one of them would run alone at the end.
+SLOWEST := ./cluster ./cmd/witan ./httpapi
 .PHONY: race
-race test-whole: PKG = $(call EXCEPT,./cluster ./cmd/witan ./httpapi $(PRODUCT),$(LARGE))
+race: PKG = $(call EXCEPT,$(SLOWEST) $(PRODUCT),$(LARGE))
 race: bin/test/etcd-3.7 ## run the tests of the product with the race detector; those of the store only with PKG=./store/...
 	$(RACE_ENV) go test $(RACE) -vet=off -p 3 -timeout 25m $(PKG) $(ARGS)
 
@@ -63,28 +65,32 @@ race-short: ## run the short tests of the store with the race detector
 	$(RACE_ENV) go test $(RACE) -vet=off -p 3 -short $(LARGE) $(ARGS)
 
 .PHONY: test-whole
-test-whole: bin/test/etcd-3.7 ## run the tests of the product without -short; those of the store are in make test-large
-	$(TEST_ENV) go test -timeout 20m -p 3 -parallel 4 -vet=off $(PKG) $(ARGS)
+test-whole: PKG = $(SLOWEST) ./store $(TESTED)
+test-whole: bin/test/etcd-3.7 ## run in full the tests that make test skips or shortens
+	selection=$$($(TEST_ENV) go run ./scripts/gen/shortened $(PKG)); \
+	$(TEST_ENV) go test -timeout 20m -p 3 -parallel 4 -vet=off $$selection $(ARGS)
 
-.PHONY: test-large
-test-large: bin/test/etcd-3.7 ## run all tests of the store and of the programs under scripts, which open each release's samples
-	$(QUICK_BUILD) $(REUSE_MEMORY) go test -vet=off $(call EXCEPT,$(LARGE) ./scripts/...,./scripts/torture/simulation ./scripts/bench/...) $(ARGS)
+.PHONY: test-scripts
+test-scripts: bin/test/etcd-3.7 ## run the tests of the programs under scripts, which open each release's samples
+	$(QUICK_BUILD) $(REUSE_MEMORY) go test -vet=off $(call EXCEPT,./scripts/...,$(TESTED) ./scripts/bench/...) $(ARGS)
 
 .PHONY: test-bench
 test-bench: bin/test/etcd-3.7 ## run the tests of the benchmark
 	$(QUICK_BUILD) $(REUSE_MEMORY) go test -vet=off ./scripts/bench/... $(ARGS)
 
 # The arguments of go test for the tests with the tag e2e whose names begin with $(1).
-TAGGED = -tags e2e -vet=off -p 1 -v -run '^$(1)' \
-  $$(grep -rl --include='*_test.go' '^func $(1)' $(patsubst %/...,%,$(PKG)) | xargs dirname | sort -u) $(ARGS)
+# The packages with the most files of such tests start first.
+TAGGED = -tags e2e -vet=off -v -run '^$(1)' $$(grep -rl --include='*_test.go' '^func $(1)' $(patsubst %/...,%,$(PKG)) | \
+  xargs dirname | sort | uniq -c | sort -rn | awk '{ print $$2 }') $(ARGS)
 
 .PHONY: e2e
 e2e: bin/test/etcd-3.7 bin/test/etcdutl-3.7 ## run the end-to-end tests, which take longer or need other programs (.ci/install lists those)
-	BUILD_FLAGS= $(QUICK_BUILD) go test -timeout 20m $(call TAGGED,TestE2E)
+	BUILD_FLAGS= $(QUICK_BUILD) go test -p 1 -timeout 20m $(call TAGGED,TestE2E)
 
+# The headless shell has Chromium's engine without its user interface, and needs a third less CPU.
 .PHONY: e2e-main
 e2e-main: bin/test/etcd-3.7 bin/test/etcdutl-3.7 ## the same without the tests in scripts/long-tests.txt, and with only the last release
-	WITANTEST_RELEASE=$(RELEASE) BUILD_FLAGS= $(QUICK_BUILD) go test -timeout 20m \
+	WITANTEST_RELEASE=$(RELEASE) WITANTEST_CHROMIUM=chromium-headless-shell BUILD_FLAGS= $(QUICK_BUILD) go test -p 2 -timeout 20m \
 	  -skip "$$(sed -n 's/^Test.*/^&$$/p' scripts/long-tests.txt | paste -sd '|' -)" $(call TAGGED,TestE2E)
 
 .PHONY: deadclients

@@ -1,6 +1,7 @@
 package binaries
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -72,6 +73,12 @@ func goCommand(args ...string) (string, error) {
 		return "", fmt.Errorf("go %s: %w\n%s", args[0], err, stderr.String())
 	}
 	return strings.TrimSpace(string(out)), nil
+}
+
+// Chromium is [Program] for the browser. $WITANTEST_CHROMIUM can name another build of it.
+func Chromium(t testing.TB) string {
+	t.Helper()
+	return Program(t, cmp.Or(os.Getenv("WITANTEST_CHROMIUM"), "chromium"))
 }
 
 // Program returns the path of an installed program. If it is missing the test

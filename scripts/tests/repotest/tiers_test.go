@@ -5,6 +5,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
+	"strings"
 	"testing"
 )
 
@@ -32,6 +34,27 @@ func TestPartsAreSummedUp(t *testing.T) {
 		out, err := cmd.CombinedOutput()
 		if (err != nil) != c.fails || !regexp.MustCompile(`\n\n`+c.line+`\ngood +passed +\d+:\d\d\n$`).Match(out) {
 			t.Errorf("CI=%s parts.sh %s good: %v\n%s", c.ci, c.first, err, out)
+		}
+	}
+}
+
+// The Makefile, the script and the workflow each list the stages, so a new one could be left out of CI.
+func TestCIRunsEveryStage(t *testing.T) {
+	names := regexp.MustCompile(`[\w-]+`)
+	listed := func(file, pattern string) (stages []string) {
+		for _, match := range regexp.MustCompile(pattern).FindAllStringSubmatch(read(t, file), -1) {
+			stages = append(stages, names.FindAllString(match[1], -1)...)
+		}
+		slices.Sort(stages)
+		return stages
+	}
+	want := append(listed("scripts/tests.mk", `(?m)^check: ([^#]*)`), "test")
+	slices.Sort(want)
+	inScript := listed(".ci/run", `(?m)^(?:scripts/parts.sh|(?:nice -n 19 )?make) ([\w -]+)`)
+	inScript = slices.DeleteFunc(inScript, func(stage string) bool { return stage == "compile" })
+	for file, got := range map[string][]string{".ci/run": inScript, "ci.yml": listed(".github/workflows/ci.yml", `stage: \[(.*)\]`)} {
+		if !slices.Equal(got, want) {
+			t.Errorf("%s runs %s; want %s", file, strings.Join(got, " "), strings.Join(want, " "))
 		}
 	}
 }

@@ -119,7 +119,7 @@ func newPage(t *testing.T, base string) *page {
 func (p *page) openInChromium() {
 	t := p.t
 	t.Helper()
-	program := binaries.Program(t, "chromium")
+	program := binaries.Chromium(t)
 	if chromium.once.Do(func() { startChromium(program) }); chromium.err != nil {
 		t.Fatalf("starting Chromium: %v", chromium.err)
 	}
