@@ -19,6 +19,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/snapfile"
+	"github.com/witan-kv/witan/internal/util/agefile"
 	"github.com/witan-kv/witan/internal/util/durable"
 	"github.com/witan-kv/witan/store/backup"
 )
@@ -66,6 +67,9 @@ it needs --stale only to overwrite an existing FILE with such data.`,
 func save(ctx context.Context, app *cli.App, file string, stale bool) (version string, _ error) {
 	if err := snapfile.CheckDestination(file); err != nil {
 		return "", err
+	}
+	if filepath.Ext(file) == agefile.Suffix {
+		return "", fmt.Errorf("%s would not be encrypted; use witanctl backup with --recipient, or choose a name without %s", file, agefile.Suffix)
 	}
 	if stat, err := os.Stat(file); file == "" || err == nil && !stat.Mode().IsRegular() {
 		return "", fmt.Errorf("%q is not a regular file; 'witanctl backup -' writes to a pipe", file)
