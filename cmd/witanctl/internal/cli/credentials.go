@@ -3,10 +3,12 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/util/pemfile"
@@ -46,6 +48,21 @@ func (a *App) hintOfPassword(err error) string {
 		return "the password was taken from " + variable + ", which is set for another user; unset it to be asked"
 	}
 	return ""
+}
+
+// warnOfPasswordFile names the file behind a failed login, which the member's error cannot. It is no hint, because
+// such commands often run without a terminal.
+func (a *App) warnOfPasswordFile(err error) {
+	c := a.Connection
+	sentNoLogin := errors.Is(rpctypes.Error(err), rpctypes.ErrUserEmpty) // etcd's client skips it without a password
+	if !c.followsPasswordFile() || !IsLoginRefused(err) && !sentNoLogin {
+		return
+	}
+	if password, err := readPassword(c.PasswordFile); err == nil && password == "" {
+		a.Warnf("The password file %s is empty.", c.PasswordFile)
+	} else {
+		a.Warnf("Check the password in %s, and the permissions of %s.", c.PasswordFile, c.Username)
+	}
 }
 
 // preferCredentialFlags drops the credentials of the environment, as after root.env, that a member would prefer to
