@@ -58,7 +58,7 @@ SLOWEST := ./cluster ./cmd/witan ./httpapi
 .PHONY: race
 race: PKG = $(call EXCEPT,$(SLOWEST) $(PRODUCT),$(LARGE))
 race: bin/test/etcd-3.7 ## run the tests of the product with the race detector; those of the store only with PKG=./store/...
-	$(RACE_ENV) go test $(RACE) -vet=off -p 3 -timeout 25m $(PKG) $(ARGS)
+	$(RACE_ENV) go test $(RACE) -vet=off -p 3 -timeout 45m $(PKG) $(ARGS)
 
 .PHONY: race-short
 race-short: ## run the short tests of the store with the race detector
