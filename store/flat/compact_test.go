@@ -66,6 +66,7 @@ func TestReclaimWaitsForItsTurn(t *testing.T) {
 			r.put("k", strings.Repeat("v", 1<<20), 0)
 		}
 		r.do(&pb.CompactionRequest{Revision: r.Revision()})
+		r.engine.Flush()
 		time.Sleep(reclaimDelay + turnLength + turnLength/2)
 		before := r.engine.DB().Guard.FileBytes()
 		time.Sleep(turnLength)
@@ -89,9 +90,9 @@ func TestSmallCompactionsAreFreedTogether(t *testing.T) {
 		for round, wantMiB := range []int64{11, 5, 11} {
 			write()
 			r.put("a", strings.Repeat("v", 1<<20), 0) // so that two rounds free more than twice the keys
-			time.Sleep(10 * time.Second)              // Badger's own compactions end while they may drop nothing new
 			r.do(&pb.CompactionRequest{Revision: r.Revision()})
-			time.Sleep(10 * time.Second) // for the flush too
+			time.Sleep(10 * time.Second)
+			r.engine.Flush() // Garbage reads only the disk, and a small backlog would wait for an hour
 			v, _, err := r.engine.View(math.MaxUint64)
 			r.ok(err)
 			stored := must(v.Garbage(0, func() error { return nil })).Total
