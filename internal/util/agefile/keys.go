@@ -30,10 +30,10 @@ func HoldsPrivateKey(text string) bool { return privateKey.MatchString(text) }
 type Recipients []age.Recipient
 
 // CheckName refuses a file that would be named like an encrypted one without being encrypted, because people trust
-// the name when they decide where to keep it.
-func (r Recipients) CheckName(file string) error {
+// the name when they decide where to keep it. howToEncrypt is the cure that the error names.
+func (r Recipients) CheckName(file, howToEncrypt string) error {
 	if len(r) == 0 && strings.HasSuffix(file, Suffix) {
-		return fmt.Errorf("%s would not be encrypted; add --recipient or --recipients-file, or choose a name without %s", file, Suffix)
+		return fmt.Errorf("%s would not be encrypted; %s, or choose a name without %s", file, howToEncrypt, Suffix)
 	}
 	return nil
 }

@@ -61,7 +61,7 @@ func (c *replayCommand) run(ctx context.Context, stdout, stderr io.Writer) error
 	if err != nil {
 		return err
 	}
-	if err := recipients.CheckName(c.to); err != nil {
+	if err := recipients.CheckName(c.to, "add --recipient or --recipients-file"); err != nil {
 		return err
 	}
 	err = writeNewFile(c.to, "a replayed backup", func(f *os.File) error {

@@ -63,7 +63,7 @@ flags --data-dir, --wal-dir, --backup-wal-dir and --with-v3 with a warning.`,
 			if err := snapfile.CheckDestination(cmp.Or(dir, file)); err != nil {
 				return err
 			}
-			if err := recipients.CheckName(file); err != nil {
+			if err := recipients.CheckName(file, "add --recipient or --recipients-file"); err != nil {
 				return err
 			}
 			switch stat, err := os.Stat(file); {

@@ -68,8 +68,9 @@ func save(ctx context.Context, app *cli.App, file string, stale bool) (version s
 	if err := snapfile.CheckDestination(file); err != nil {
 		return "", err
 	}
-	if filepath.Ext(file) == agefile.Suffix {
-		return "", fmt.Errorf("%s would not be encrypted; use witanctl backup with --recipient, or choose a name without %s", file, agefile.Suffix)
+	var noRecipients agefile.Recipients
+	if err := noRecipients.CheckName(file, "use witanctl backup with --recipient"); err != nil {
+		return "", err
 	}
 	if stat, err := os.Stat(file); file == "" || err == nil && !stat.Mode().IsRegular() {
 		return "", fmt.Errorf("%q is not a regular file; 'witanctl backup -' writes to a pipe", file)
