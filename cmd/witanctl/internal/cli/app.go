@@ -74,8 +74,7 @@ func (a *App) Run(ctx context.Context, root *cobra.Command, args []string) int {
 		}
 		return ExitOK
 	}
-	defer a.Hint(a.hintOfPassword(err))
-	defer a.warnOfPasswordFile(err)
+	defer a.explainRefusedLogin(err)
 	if !parsed {
 		err = Failf(cmp.Or(ExitCode(err), ExitFailure), "%w; usage: %s (see --help)%s", err, cmd.UseLine(), cmp.Or(serverHint(cmd), restoreHint(cmd, err), a.usageHint))
 	}

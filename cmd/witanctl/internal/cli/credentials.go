@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/pflag"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
-	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/util/pemfile"
 )
 
@@ -37,25 +36,17 @@ func (c Connection) credentials(ctx context.Context, app *App) (user, password s
 	return user, password, err
 }
 
-// hintOfPassword explains a failed login that has used the password of the environment's user, as after root.env.
-func (a *App) hintOfPassword(err error) string {
-	c, text := a.Connection, err.Error()
-	_, owner := lookupEnv("username")
-	variable, password := lookupEnv("password")
-	inherited := password != "" && owner != "" && owner != c.Username && !strings.Contains(c.Username, ":") &&
-		c.PasswordFile == "" && cmp.Or(c.Password, password) == password
-	if inherited && (strings.Contains(text, "("+apierror.PhraseBadCredentials+")") || strings.Contains(text, "authentication failed")) {
-		return "the password was taken from " + variable + ", which is set for another user; unset it to be asked"
-	}
-	return ""
-}
-
-// warnOfPasswordFile names the file behind a failed login, which the member's error cannot. It is no hint, because
-// such commands often run without a terminal.
-func (a *App) warnOfPasswordFile(err error) {
-	c := a.Connection
+// explainRefusedLogin says where the password of a failed login came from, which the member's error cannot.
+func (a *App) explainRefusedLogin(err error) {
 	sentNoLogin := errors.Is(rpctypes.Error(err), rpctypes.ErrUserEmpty) // etcd's client skips it without a password
-	if !c.followsPasswordFile() || !IsLoginRefused(err) && !sentNoLogin {
+	if !IsLoginRefused(err) && !sentNoLogin {
+		return
+	}
+	c := a.Connection
+	if variable := c.inheritedPassword(); variable != "" {
+		a.Hint("the password was taken from " + variable + ", which is set for another user; unset it to be asked")
+	}
+	if !c.followsPasswordFile() {
 		return
 	}
 	if password, err := readPassword(c.PasswordFile); err == nil && password == "" {
@@ -63,6 +54,18 @@ func (a *App) warnOfPasswordFile(err error) {
 	} else {
 		a.Warnf("Check the password in %s, and the permissions of %s.", c.PasswordFile, c.Username)
 	}
+}
+
+// inheritedPassword returns the variable that has supplied the password, if the environment names another user, as
+// after root.env. Otherwise it returns "".
+func (c Connection) inheritedPassword() (variable string) {
+	_, owner := lookupEnv("username")
+	variable, password := lookupEnv("password")
+	isUsed := password != "" && !strings.Contains(c.Username, ":") && c.PasswordFile == "" && cmp.Or(c.Password, password) == password
+	if isUsed && owner != "" && owner != c.Username {
+		return variable
+	}
+	return ""
 }
 
 // preferCredentialFlags drops the credentials of the environment, as after root.env, that a member would prefer to
