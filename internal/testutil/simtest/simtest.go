@@ -55,7 +55,7 @@ func Run(t *testing.T, test func(t *testing.T)) {
 }
 
 // Long skips a test under -short. It is for a rare case that takes about a second of CPU time or more, so that
-// make test stays within seven minutes on a new machine. make test-whole runs the test.
+// make test stays quick. make test-whole runs the test.
 func Long(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
