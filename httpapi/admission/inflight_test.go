@@ -79,7 +79,8 @@ func TestBusyAddressesLeaveRoomInAFullHeap(t *testing.T) {
 	}
 }
 
-// A large heap keeps no more free than a small one, because all clients may be behind one load balancer.
+// Calls have been measured to need 96 MiB on a small heap. A large heap keeps no more free than that, apart from its
+// sockets, because all clients may be behind one load balancer.
 func TestIdleConnectionsLeaveMemoryForTheirCalls(t *testing.T) {
 	for _, heap := range []int{192 << 20, 768 << 20} {
 		guard := withHeap(heap, 0).guard
@@ -87,7 +88,7 @@ func TestIdleConnectionsLeaveMemoryForTheirCalls(t *testing.T) {
 		for ok := true; ok; {
 			_, ok = l.OpenConnection("10.0.0.1:1")
 		}
-		if free := guard.Free(); free < 64<<20 || free > 128<<20 {
+		if free := guard.Free(); free < 96<<20 || free > 160<<20 {
 			t.Errorf("%d bytes of %d are free", free, heap)
 		}
 		if _, ok := l.OpenConnection("10.0.0.2:1"); !ok {

@@ -23,9 +23,14 @@ const addressMemoryFactor = 48
 // free. Up to there, probes and operators can use the reserve of a member that is full of watchers.
 const fewConnections = 512
 
-// maxCallReserve caps what those connections leave free. Their calls need no more, because the rest is rejected as a
-// burst. Without the cap, a large server would accept only half as many clients behind one load balancer.
-const maxCallReserve = 64 << 20
+// callReserve is what each further connection leaves free. A burst of calls gets the allowance and the buffer however full
+// the heap is, and makes garbage. A connection also grows by its stacks and its tables of headers with its first call,
+// even if that call is rejected.
+const callReserve = 40 << 10
+
+// maxCallReserve caps what those connections leave free. Without the cap, a large server would accept less than half as
+// many clients behind one load balancer.
+const maxCallReserve = 96 << 20
 
 // The Go client replaces a quiet long poll with an event stream, which costs six times as much. headerFallback says that
 // it continues to poll if the stream is rejected. Each such stream leaves pollReserve bytes free. Otherwise the streams of
@@ -93,14 +98,14 @@ func (s *shares) socketsLocked() int { return max(s.total[connections], s.grpcCo
 // OpenConnection counts a gRPC connection, unless there is no memory for it. If ok, the caller must call release once.
 //
 // Rejecting calls would come too late: a connection has its goroutines and buffers before its first call, and etcd's
-// client keeps one open to every member. The connections of an address that have no waiting client leave about as much free
-// as they hold, up to maxCallReserve. Otherwise they could fill the heap, and nothing would be left for their calls.
+// client keeps one open to every member. The connections of an address that have no waiting client leave a reserve free.
+// Otherwise they could fill the heap, and nothing would be left for their calls.
 func (l *Limiter) OpenConnection(remote string) (release func(), ok bool) {
 	s, address := &l.shares, hostOf(remote)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	withoutWaiters := s.grpcByAddress[address] - s.byAddress[address][connections]
-	forCalls := min(max(withoutWaiters-fewConnections, 0)*connectionBytes, maxCallReserve)
+	forCalls := min(max(withoutWaiters-fewConnections, 0)*callReserve, maxCallReserve)
 	if !s.guard.Admit(Connection, connectionBytes+forCalls, s.socketsLocked()) {
 		return nil, false
 	}
