@@ -13,6 +13,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/child"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/openapi/client/recipe"
 )
 
@@ -121,8 +122,12 @@ func lost(err error) error {
 	if errors.Is(err, child.ErrExpired) {
 		err = fmt.Errorf("%w: %w", recipe.ErrLost, err)
 	}
-	if errors.Is(err, recipe.ErrLost) {
+	switch {
+	case !errors.Is(err, recipe.ErrLost):
+		return err
+	case kvclient.IsDenied(err):
+		return cli.Failf(exitLost, "%w; another holder may have taken over", err)
+	default:
 		return cli.Failf(exitLost, "%w; another holder may have taken over, a longer --ttl survives longer pauses", err)
 	}
-	return err
 }

@@ -89,11 +89,11 @@ func (sc *scope) check(name string, overlaps func(names, root []string) bool) er
 
 func isHidden(name string) bool { return strings.HasPrefix(name, "_") }
 
-// checkServiceName fails under a prefix, where the directory of services is out of reach.
+// checkServiceName fails under a prefix, because a name stands for a key that begins at the root.
 func (sc *scope) checkServiceName(name string) error {
 	if sc == nil || sc.prefix == "" {
 		return nil
 	}
-	return fmt.Errorf("the service %s is outside the prefix %s; remove the prefix and list both %s and /services/%s in keys, "+
+	return fmt.Errorf("the service %s cannot be found by name under the prefix %s; remove the prefix and list both %s and /services/%s in keys, "+
 		"or begin the name with a slash for a directory below the prefix", name, sc.prefix, sc.prefix, name)
 }
