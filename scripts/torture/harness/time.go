@@ -13,7 +13,7 @@ const (
 	StartTimeout = 60 * time.Second
 	// HealTimeout is how soon every key group must accept writes after all faults are healed.
 	HealTimeout = 10 * time.Second
-	// ConvergeTimeout is how soon replicas, member lists and watchers must reach the same state.
+	// ConvergeTimeout is how soon replicas and member lists must reach the same state, and a lagging watcher its next event.
 	ConvergeTimeout = 30 * time.Second
 	// adminTimeout bounds a request to the members API. It exceeds the server's own timeout.
 	adminTimeout = 15 * time.Second

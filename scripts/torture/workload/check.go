@@ -115,11 +115,9 @@ func (d *Driver) listings(ctx context.Context) ([]history.Listing, error) {
 // sequences waits until the watchers reach upto and returns their events, leaving out watchers
 // whose history was cleared. That is a violation for witan only, because etcd keeps too few events.
 func (d *Driver) sequences(ctx context.Context, watchers []*Watcher, upto uint64) []check.Sequence {
-	ctx, cancel := context.WithTimeout(ctx, d.Allow(harness.ConvergeTimeout))
-	defer cancel()
 	var out []check.Sequence
 	for _, w := range watchers {
-		err := w.awaitIndex(ctx, upto)
+		err := w.awaitIndex(ctx, upto, d.Allow(harness.ConvergeTimeout))
 		s := w.Sequence()
 		d.Report.Count("events", len(s.Events))
 		switch {

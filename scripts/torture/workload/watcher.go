@@ -212,8 +212,9 @@ func (w *Watcher) onHistoryCleared(err error) {
 }
 
 // awaitIndex waits until the watcher has received an event at or above index. It returns at once if
-// the watcher is retired.
-func (w *Watcher) awaitIndex(ctx context.Context, index uint64) error {
+// the watcher is retired, and fails if no event arrives for patience. The whole wait has no limit, because
+// a long poll gets one event for each request, and so falls minutes behind on a busy machine.
+func (w *Watcher) awaitIndex(ctx context.Context, index uint64, patience time.Duration) error {
 	for {
 		w.mu.Lock()
 		n := len(w.seq.Events)
@@ -228,8 +229,10 @@ func (w *Watcher) awaitIndex(ctx context.Context, index uint64) error {
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("%s received %d events up to index %d, but not index %d: %w",
-				w.name, n, last, index, ctx.Err())
+			return ctx.Err()
+		case <-time.After(patience):
+			return fmt.Errorf("%s received %d events up to index %d, but not index %d, and then nothing for %v",
+				w.name, n, last, index, patience)
 		case <-w.received:
 		}
 	}

@@ -2,6 +2,8 @@ package workload
 
 import (
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
@@ -12,7 +14,25 @@ func TestAWatcherRetires(t *testing.T) {
 	close(w.done)
 	w.onEvent(history.Event{Index: 7})
 	w.Retire()
-	if err := w.awaitIndex(t.Context(), 100); err != nil || w.Sequence().Until != 7 {
+	if err := w.awaitIndex(t.Context(), 100, time.Second); err != nil || w.Sequence().Until != 7 {
 		t.Errorf("%v, until %d", err, w.Sequence().Until)
 	}
+}
+
+func TestAWatcherMayLagButNotStop(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &Watcher{received: make(chan struct{}, 1)}
+		go func() {
+			for index := range uint64(10) {
+				time.Sleep(time.Second)
+				w.onEvent(history.Event{Index: index + 1})
+			}
+		}()
+		if err := w.awaitIndex(t.Context(), 10, 2*time.Second); err != nil {
+			t.Error(err)
+		}
+		if w.awaitIndex(t.Context(), 11, 2*time.Second) == nil {
+			t.Error("an event is missing, but there is no error")
+		}
+	})
 }
