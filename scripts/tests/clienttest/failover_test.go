@@ -140,6 +140,8 @@ func testFailoverOf(t *testing.T, s *site, connectAll func() []*program, fault f
 	}
 	for _, p := range connectAll() {
 		lines = append(lines, joinLine(t, s, p))
+	}
+	for _, p := range connectAll() {
 		workers = append(workers, p.do("work", args{"name": "idle-" + p.name}))
 	}
 	for _, p := range connectAll() {
