@@ -37,7 +37,7 @@ func TestFunctionsFailOutsideTheKeys(t *testing.T) {
 		{actions: `getvs "/*/*/host"; getvs "/a?p/d[a-c]/*"; getvs "/app/[^/]b/*"`, want: "[h]"},
 		{actions: `ls "/"; lsdir ""`, want: "[app services]"},
 		{prefix: "/", actions: `len (service "web")`, want: "1"},
-		{prefix: "/p", actions: `service "web"; serviceOrLast "web"`, wantErr: "outside the prefix /p; remove the prefix"},
+		{prefix: "/p", actions: `service "web"; serviceOrLast "web"`, wantErr: "by name under the prefix /p; remove the prefix"},
 		{prefix: "/p", actions: `len (service "/services/web")`, want: "1"},
 		{prefix: "/p", actions: `exists "/p/app/db/host"`, wantErr: "(below the prefix /p) is " + outside},
 		{v3: true, actions: `getv "/app/db/_x" "d"`, want: "d"},
