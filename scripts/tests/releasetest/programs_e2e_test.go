@@ -160,7 +160,9 @@ func (o outcome) expectPass(t *testing.T, name string) {
 func goTest(t *testing.T, dir string, args ...string) map[string]outcome {
 	t.Helper()
 	binaries.Binary(t, "witanctl") // it is built beside witan
-	cmd := exec.CommandContext(t.Context(), "go", append([]string{"test", "-json", "-tags", "e2e", "-vet=off", "-parallel", "4"}, args...)...)
+	// On a slow machine, the scripts need more than the default of ten minutes. make e2e allows this package twenty.
+	command := []string{"test", "-json", "-tags", "e2e", "-vet=off", "-parallel", "4", "-timeout", "18m"}
+	cmd := exec.CommandContext(t.Context(), "go", append(command, args...)...)
 	cmd.Dir = dir
 	cmd.Env = append(cmd.Environ(), "WITANTEST_BIN="+filepath.Dir(binaries.Binary(t, "witan")))
 	out, err := cmd.CombinedOutput()
