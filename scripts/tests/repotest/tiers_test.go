@@ -38,6 +38,30 @@ func TestPartsAreSummedUp(t *testing.T) {
 	}
 }
 
+func TestPartsKeepTheCauseOfAFailure(t *testing.T) {
+	dir := t.TempDir()
+	script, err := filepath.Abs("../../parts.sh")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const makefile = "good:\n\t@echo fine\nbad:\n\t@echo early cause; echo '--- FAIL: TestX'; seq 500; echo late cause; false\n"
+	if err := os.WriteFile(filepath.Join(dir, "Makefile"), []byte(makefile), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), script, "bad", "good")
+	cmd.Dir, cmd.Env = dir, []string{"PATH=" + os.Getenv("PATH"), "PARTS_FAILURES=failures"}
+	if err := cmd.Run(); err == nil {
+		t.Fatal("a failed target passed")
+	}
+	kept, err := os.ReadFile(filepath.Join(dir, "failures"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !regexp.MustCompile(`(?s)^== bad failed\nearly cause\n.{0,200}\nlate cause\nmake: [^\n]*\n$`).Match(kept) {
+		t.Errorf("the excerpt is:\n%s", kept)
+	}
+}
+
 // The Makefile, the script and the workflow each list the stages, so a new one could be left out of CI.
 func TestCIRunsEveryStage(t *testing.T) {
 	names := regexp.MustCompile(`[\w-]+`)
