@@ -14,6 +14,7 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/internal/util/ctxtime"
 	"github.com/witan-kv/witan/openapi/client/recipe"
 )
@@ -62,10 +63,12 @@ func (s *v3Lease) renewedAt(sent time.Time) { s.deadline.Store(new(sent.Add(s.tt
 func (s *v3Lease) renew() {
 	interval := s.ttl / renewalsPerTTL
 	retryInterval := interval / 10
+	// A refused renewal is retried too, because the permission may come back in time.
+	expiry := errNotRenewed
 	for pause := interval; ctxtime.Sleep(s.ctx, min(pause, time.Until(s.Deadline()))); {
 		sent := time.Now()
 		if !sent.Before(s.Deadline()) {
-			s.end(errNotRenewed)
+			s.end(expiry)
 			return
 		}
 		// Each attempt is short, so that the next can go to another member.
@@ -81,8 +84,12 @@ func (s *v3Lease) renew() {
 		case err == nil:
 			s.renewedAt(sent)
 			pause = interval
+			expiry = errNotRenewed
 		case errors.Is(err, rpctypes.ErrLeaseNotFound):
 			s.end(fmt.Errorf("%w: it has expired or is revoked", recipe.ErrLost))
+		case kvclient.IsDenied(err):
+			expiry = fmt.Errorf("%w: %w", recipe.ErrLost, err)
+			pause = time.Until(retry)
 		default:
 			pause = time.Until(retry)
 		}

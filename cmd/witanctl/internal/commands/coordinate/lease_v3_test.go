@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -84,4 +85,16 @@ func TestV3RenewalBacksOffWithoutAQuorum(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestV3LeaseNamesARefusalAsTheCauseOfItsLoss(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startRenewals(t, &leaderlessMembers{rejection: rpctypes.ErrPermissionDenied, rejectAll: true}, time.Hour)
+		deadline := s.Deadline()
+		<-s.Context().Done()
+		message := lost(s.Err()).Error()
+		if !time.Now().Equal(deadline) || !strings.Contains(message, "permission denied") || strings.Contains(message, "--ttl") {
+			t.Errorf("the lease has ended %v after its deadline: %s", time.Since(deadline), message)
+		}
+	})
 }
