@@ -79,8 +79,8 @@ func TestBusyAddressesLeaveRoomInAFullHeap(t *testing.T) {
 	}
 }
 
-// Calls have been measured to need 96 MiB on a small heap. A large heap keeps no more free than that, apart from its
-// sockets, because all clients may be behind one load balancer.
+// With 96 MiB free for their calls, the crowds of the benchmark stay within a limit of 256 MiB. A large heap keeps no
+// more free than that, apart from its sockets, because all clients may be behind one load balancer.
 func TestIdleConnectionsLeaveMemoryForTheirCalls(t *testing.T) {
 	for _, heap := range []int{192 << 20, 768 << 20} {
 		guard := withHeap(heap, 0).guard

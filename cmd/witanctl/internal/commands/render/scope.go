@@ -89,7 +89,8 @@ func (sc *scope) check(name string, overlaps func(names, root []string) bool) er
 
 func isHidden(name string) bool { return strings.HasPrefix(name, "_") }
 
-// checkServiceName fails under a prefix, because a name stands for a key that begins at the root.
+// checkServiceName refuses a service name under a prefix. The name means /services/NAME at the root, but all keys of
+// such a template are relative to the prefix.
 func (sc *scope) checkServiceName(name string) error {
 	if sc == nil || sc.prefix == "" {
 		return nil
