@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -82,17 +83,17 @@ var mutants = []struct{ name, file, right, wrong, checks string }{
 	},
 }
 
-// testsOf returns the arguments of go test that run checks.
+// testsOf returns the arguments of the test binary that run checks.
 func testsOf(checks string) []string {
 	switch {
 	case strings.HasPrefix(checks, "archive-"):
-		return []string{"-run", "TestArchive", "-archive"}
+		return []string{"-test.run", "TestArchive", "-archive"}
 	case checks == "majority-serves":
-		return []string{"-run", "TestMajority", "-ailment", slowSnapshot, "-seed", "2"} // its leader has a small disk
+		return []string{"-test.run", "TestMajority", "-ailment", slowSnapshot}
 	case strings.HasPrefix(checks, "majority-"):
-		return []string{"-run", "TestMajority", "-ailment", "nearly full disk"}
+		return []string{"-test.run", "TestMajority", "-ailment", "nearly full disk"}
 	}
-	return []string{"-run", "TestPromises|TestWaiters"}
+	return []string{"-test.run", "TestPromises|TestWaiters"}
 }
 
 // TestMutants checks that each mutant still fits the source. With -mutants it also runs the simulation on each,
@@ -115,15 +116,30 @@ func TestMutants(t *testing.T) {
 			must(t, err)
 			must(t, os.WriteFile(overlay, replace, 0o600))
 			must(t, os.WriteFile(mutated, []byte(strings.Replace(string(source), m.right, m.wrong, 1)), 0o600))
-			args := append([]string{"test", "-overlay", overlay, "-vet=off", "-failfast", ".", "-seeds", "5"}, testsOf(m.checks)...)
-			out, err := exec.CommandContext(t.Context(), "go", args...).CombinedOutput()
-			violation := regexp.MustCompile(`(?m)^ +(` + m.checks + `): .*`).Find(out)
-			if err == nil || violation == nil {
-				t.Fatalf("no violation of %s: %v\n%s", m.checks, err, out)
+			binary := filepath.Join(t.TempDir(), "simulation.test")
+			if out, err := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-vet=off", "-c", "-o", binary).CombinedOutput(); err != nil {
+				t.Fatalf("%v\n%s", err, out)
 			}
-			t.Logf("%s\n%s", regexp.MustCompile(`seed \d+ failed after .*`).Find(out), violation)
+			findViolation(t, binary, m.checks)
 		})
 	}
+}
+
+// findViolation tries seeds until the test binary reports a violation of checks. A seed that fails for another reason
+// does not end the search, because a mutant can also leave a run with nothing to check.
+func findViolation(t *testing.T, binary, checks string) {
+	const maxSeeds = 5
+	var outputs []byte
+	for seed := 1; seed <= maxSeeds; seed++ {
+		args := append(testsOf(checks), "-test.failfast", "-test.timeout", "10m", "-seeds", "1", "-seed", strconv.Itoa(seed))
+		out, err := exec.CommandContext(t.Context(), binary, args...).CombinedOutput()
+		if violation := regexp.MustCompile(`(?m)^ +(` + checks + `): .*`).Find(out); err != nil && violation != nil {
+			t.Logf("%s\n%s", regexp.MustCompile(`seed \d+ failed after .*`).Find(out), violation)
+			return
+		}
+		outputs = append(outputs, out...)
+	}
+	t.Fatalf("no violation of %s in %d seeds\n%s", checks, maxSeeds, outputs)
 }
 
 func must(t *testing.T, err error) {
