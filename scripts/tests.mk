@@ -145,12 +145,12 @@ conformance: conformance-v2 conformance-v3 ## compare with etcd, scripted and ra
 .PHONY: conformance-v2
 conformance-v2: build bin/conformance ## the v2 API with etcd 3.4 (KEYGROUPS="1 4")
 	for groups in $(KEYGROUPS); do \
-	  bin/conformance --groups $$groups --seeds $(SEEDS) --requests $(REQUESTS) $(ARGS); \
+	  $(TMP_IN_MEMORY) bin/conformance --groups $$groups --seeds $(SEEDS) --requests $(REQUESTS) $(ARGS); \
 	done
 
 .PHONY: conformance-v3
 conformance-v3: build bin/conformance bin/test/etcd-3.7 ## the v3 API with etcd 3.7, over gRPC and JSON
-	bin/conformance --api v3 -j 4 --seeds $(SEEDS) --requests $(REQUESTS) $(ARGS)
+	$(TMP_IN_MEMORY) bin/conformance --api v3 -j 4 --seeds $(SEEDS) --requests $(REQUESTS) $(ARGS)
 
 # scripts/tests/v3test is a module of its own. Most of its time goes into compiling Kubernetes, which is faster without optimisation.
 V3TEST := cd scripts/tests/v3test && CGO_ENABLED=0 GOFLAGS="$$(go env GOFLAGS) $(QUICK_GCFLAGS) '-gcflags=k8s.io/...=-dwarf=false -l -c=1 -N'"

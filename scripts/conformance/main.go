@@ -124,13 +124,12 @@ func compareAll(ctx context.Context, o options, stdout io.Writer) (found bool, e
 		}
 		wg.Go(func() {
 			defer func() { <-jobs }()
-			pl, err := a.newPlayer(ctx, s, rep, trace)
-			if err == nil {
-				err = errors.Join(pl.play(ctx, s.steps...), pl.stop())
-			}
+			own, err := conclusive(func() (attempt, error) { return a.play(ctx, s, trace) }, rep.discard)
 			if err != nil {
 				cancel(fmt.Errorf("%s: %w", s.name, err))
+				return
 			}
+			rep.merge(own)
 		})
 	}
 	wg.Wait()

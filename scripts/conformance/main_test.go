@@ -55,6 +55,7 @@ func TestReport(t *testing.T) {
 	for _, want := range []string{
 		"== status:200/404: 4\n", "-- seed 1 step 12\n", "also: seed 1 step 12: 200 against 404\n", "etcd <- GET /v2/keys/a\n", `"cause":"/a"`,
 		"as a script of 1 steps out of 1:\nGET /v2/keys/a\n", "== watch:order: 1\n", "ended: true", "deviation clean-path", "not seen in this run: semicolons",
+		"difference: seed 2 step 3: watch:order: a against b\n",
 		"conformance: 1 requests, 0 watches, differences: status:200/404 4, watch:order 1, 1 deviations seen",
 	} {
 		if !strings.Contains(out.String(), want) {

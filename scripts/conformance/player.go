@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"github.com/witan-kv/witan/openapi/openapitest"
 )
@@ -25,6 +26,7 @@ type player struct {
 	played   []step // since the servers were last empty
 	position int    // of the current step, from 1
 	findings int
+	slowest  time.Duration // of the steps that wait for nothing
 }
 
 // maxFindings is the number of findings after which a script is abandoned, because more would add no information.
@@ -71,9 +73,15 @@ func (pl *player) play(ctx context.Context, steps ...step) error {
 		if !ok {
 			return fmt.Errorf("step %d: %w: %s", pl.position, errSyntax, s)
 		}
-		if err := errors.Join(do(s), ctx.Err()); errors.Is(err, errAbandoned) {
+		began := time.Now()
+		err := errors.Join(do(s), ctx.Err())
+		if !s.waits() {
+			pl.slowest = max(pl.slowest, time.Since(began))
+		}
+		if errors.Is(err, errAbandoned) {
 			break
-		} else if err != nil {
+		}
+		if err != nil {
 			return fmt.Errorf("step %d: %w", pl.position, err)
 		}
 	}

@@ -30,6 +30,7 @@ type report struct {
 	requests   int
 	watches    int
 	findings   []finding
+	discarded  []attempt // those whose script was played again
 	deviations map[string]int
 	started    time.Time
 }
@@ -42,6 +43,24 @@ func (r *report) request()         { r.mu.Lock(); r.requests++; r.mu.Unlock() }
 func (r *report) watch()           { r.mu.Lock(); r.watches++; r.mu.Unlock() }
 func (r *report) used(name string) { r.mu.Lock(); r.deviations[name]++; r.mu.Unlock() }
 func (r *report) add(f finding)    { r.mu.Lock(); r.findings = append(r.findings, f); r.mu.Unlock() }
+
+// merge adds the report of a script that has ended.
+func (r *report) merge(own *report) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.requests += own.requests
+	r.watches += own.watches
+	r.findings = append(r.findings, own.findings...)
+	for name, n := range own.deviations {
+		r.deviations[name] += n
+	}
+}
+
+func (r *report) discard(t attempt) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.discarded = append(r.discarded, t)
+}
 
 // How many findings of a class are printed in full, and how many with a line,
 // without -v.
@@ -90,8 +109,12 @@ func (r *report) summary(w io.Writer, classes map[string][]finding, list []devia
 	if len(unused) > 0 {
 		fmt.Fprintf(w, "deviations not seen in this run: %s\n", strings.Join(unused, ", "))
 	}
+	for _, t := range r.discarded {
+		fmt.Fprintf(w, "played again after a pause of %v: %s\n", t.slowest.Round(time.Millisecond), t.report.findings[0].headline())
+	}
 	var counts []string
 	for _, class := range slices.Sorted(maps.Keys(classes)) {
+		fmt.Fprintln(w, "difference:", classes[class][0].headline()) // for a reader who has only the end of the output
 		counts = append(counts, fmt.Sprintf("%s %d", class, len(classes[class])))
 	}
 	if counts == nil {
@@ -100,6 +123,11 @@ func (r *report) summary(w io.Writer, classes map[string][]finding, list []devia
 	took := time.Since(r.started)
 	fmt.Fprintf(w, "conformance: %d requests, %d watches, differences: %s, %d deviations seen, %.1f s\n",
 		r.requests, r.watches, strings.Join(counts, ", "), len(list)-len(unused), took.Seconds())
+}
+
+// headline gives the place and the first difference of f on one line.
+func (f finding) headline() string {
+	return fmt.Sprintf("%s: %s: %s", label(f.source.name, f.position), f.class(), f.differences[0].detail)
 }
 
 func (f finding) print(w io.Writer) {

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 )
 
 // v2player has the verbs of v2. After a difference it wipes both servers, so that later steps do not report it again.
@@ -216,13 +217,13 @@ func (pl v2player) watch(s step) error {
 func (pl v2player) events(s step) error {
 	watchers := pl.open(s.names)
 	pl.pair.settle(watchers)
+	deadline := time.Now().Add(deliverTimeout)
 	failed := false
 	for _, w := range watchers {
+		diffs := pl.lastingDifferences(w, deadline)
 		events, ended, _ := w.feeds[left].seen()
 		pl.show(fmt.Sprintf("events %s ended %t", w.step, ended), indent(strings.Join(events, "")))
-		c := pl.pair.compareWatch(w)
-		diffs := pl.dropExplained(&exchange{reqs: w.reqs}, c)
-		if len(diffs) == 0 || pl.watchExplained(w) {
+		if len(diffs) == 0 {
 			continue
 		}
 		failed = true
@@ -234,6 +235,20 @@ func (pl v2player) events(s step) error {
 		return pl.wipe()
 	}
 	return nil
+}
+
+// lastingDifferences returns the unexplained differences that w still has at the deadline. A short silence does not prove
+// that an event is missing, because a server or the reader of its stream may be waiting for a CPU.
+func (pl v2player) lastingDifferences(w *watcher, deadline time.Time) []difference {
+	for ; ; time.Sleep(quietInDoubt) {
+		diffs := pl.dropExplained(&exchange{reqs: w.reqs}, pl.pair.compareWatch(w))
+		if len(diffs) == 0 || pl.watchExplained(w) {
+			return nil
+		}
+		if time.Now().After(deadline) {
+			return diffs
+		}
+	}
 }
 
 // watchExplained reports whether witan sent the events that the journal predicts, and a known defect

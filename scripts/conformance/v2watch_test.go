@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -153,5 +154,19 @@ func TestSettled(t *testing.T) {
 		if got := tc.w.settled(1, tc.waited); got != tc.want {
 			t.Errorf("%s: %t", tc.name, got)
 		}
+	}
+}
+
+func TestLateEventIsNoDifference(t *testing.T) {
+	for delay, want := range map[time.Duration][]string{time.Second: nil, time.Minute: {"watch:extra"}} {
+		synctest.Test(t, func(t *testing.T) {
+			set4 := event("set", "/a", 4)
+			w := fakeWatcher(nil, []string{set4}, false, false)
+			defer time.AfterFunc(delay, func() { w.feeds[left].add(set4, false) }).Stop()
+			pl := v2player{&player{pair: fakePair(1), report: newReport()}}
+			if got := classes(pl.lastingDifferences(w, time.Now().Add(deliverTimeout))); !slices.Equal(got, want) {
+				t.Errorf("after a delay of %v: got %q, want %q", delay, got, want)
+			}
+		})
 	}
 }
