@@ -111,7 +111,7 @@ func (c *corrupter) answers(r Request, a Answer) (changed Answer, again bool) {
 // headerSetback is how far EarlierHeader goes back.
 const headerSetback = 3
 
-// read sometimes answers a quorum read with an earlier result, under the current index.
+// read answers a quorum read with an earlier result, under the current index.
 func (c *corrupter) read(r Request, a Answer) Answer {
 	if r.Method != http.MethodGet || r.Form.Get("quorum") != "true" || r.Form.Has("recursive") || a.Node == nil {
 		return a
@@ -124,7 +124,7 @@ func (c *corrupter) read(r Request, a Answer) Answer {
 		c.reads[r.Key] = a
 		return a
 	}
-	if old.Node.ModifiedIndex < a.Node.ModifiedIndex && c.due() {
+	if old.Node.ModifiedIndex < a.Node.ModifiedIndex { // each time, because a client may get fewer chances than corruptEvery
 		old.Index = a.Index
 		return old
 	}
