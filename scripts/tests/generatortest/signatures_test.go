@@ -39,7 +39,7 @@ var (
 	}
 	typeScriptSyntax = syntax{
 		files:       regexp.MustCompile(`\.ts$`),
-		ignored:     regexp.MustCompile(`(?ms)^\s*/\*.*?\*/`),
+		ignored:     regexp.MustCompile(`(?ms)^\s*/\*.*?\*/|^\s*(get|put|post|delete|options|head|patch|trace)\?: never;`), // and the methods that a path lacks
 		declaration: regexp.MustCompile(`^(export |async |(readonly )?("[^"]+"|\w+)\??: )`),
 	}
 
