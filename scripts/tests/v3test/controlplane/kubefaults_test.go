@@ -37,7 +37,9 @@ func (k *kubernetes) useThroughFaults(s *shell) {
 	t := k.t
 	s.openShop()
 	oldVersion := s.retry("kubectl get deployment web -o jsonpath={.metadata.resourceVersion}")
-	event := s.retry("kubectl get events -o jsonpath={.items[0].metadata.name}")
+	// On a slow machine, the controllers' own events have expired by now.
+	const event = `{"apiVersion":"v1","kind":"Event","metadata":{"name":"opened"},"involvedObject":{"namespace":"shop"}}`
+	s.retry("echo '" + event + "' | kubectl apply -f -")
 
 	s.retry("kubectl set image deployment/web web=web:2")
 	leader := k.leader(t)
@@ -62,7 +64,7 @@ func (k *kubernetes) useThroughFaults(s *shell) {
 	}
 
 	k.checkEncryption(s)
-	s.await("kubectl get event --ignore-not-found -o name "+event, "")
+	s.await("kubectl get event --ignore-not-found -o name opened", "")
 	k.awaitCompaction(t)
 	k.await(func() error { // Events have no cache, so the store itself refuses
 		_, err := k.server.get(t.Context(), "/api/v1/events?resourceVersionMatch=Exact&resourceVersion="+oldVersion)
