@@ -15,6 +15,7 @@ import (
 const (
 	connectionLost = "the connection to a member has failed"
 	callerGaveUp   = "the API server has given up a request"
+	sentElsewhere  = "the client has retried what a member did not accept"
 	cacheRefilled  = "cacher.go: Terminating all watchers from cacher"
 )
 
@@ -40,6 +41,8 @@ var (
 	transportError = regexp.MustCompile(`createTransport failed|error reading from server|connection error|transport is closing|` +
 		`connection is draining|received prior goaway|the connection is closing`)
 	contextError = regexp.MustCompile(`context canceled|context deadline exceeded|client connection is closing`)
+	// A starting member rejects calls so that the client tries another. etcd lets them wait, so it has no such error.
+	notAccepted = regexp.MustCompile(`retrying of unary invoker failed.*desc = (the member has not started yet|there is no connection available)`)
 	// The files of k8s.io/apiserver/pkg/storage that log, and the reflector that fills a watch cache.
 	storageFile = regexp.MustCompile(`^(cacher|cache_watcher|compact|compactor|delegator|errors|feature_support_checker|` +
 		`reflector|stats|store|watch_cache|watch_progress|watcher)\.go$`)
@@ -66,6 +69,8 @@ func storageErrorKind(line string) string {
 	switch {
 	case transportError.MatchString(message):
 		return connectionLost
+	case notAccepted.MatchString(message):
+		return sentElsewhere
 	case contextError.MatchString(kind):
 		return callerGaveUp
 	case strings.HasPrefix(kind, cacheRefilled):
@@ -97,7 +102,7 @@ func (c *logComparison) check(t *testing.T, binary, log string) {
 		return
 	}
 	for kind, example := range examples {
-		if c.onEtcd[kind] == 0 && !slices.Contains(occasionalOnEtcd, kind) {
+		if c.onEtcd[kind] == 0 && kind != sentElsewhere && !slices.Contains(occasionalOnEtcd, kind) {
 			t.Errorf("only on witan, the API server has logged %q:\n%s", kind, example)
 		}
 	}
@@ -109,15 +114,18 @@ func TestStorageErrorKind(t *testing.T) {
 		client = `{"level":"warn","logger":"etcd-client","msg":"retrying of unary invoker failed","error":"rpc error: code = `
 	)
 	for line, want := range map[string]string{
-		client + `Unavailable desc = etcdserver: leader changed"}`:                     "etcdserver: leader changed",
-		client + `Unavailable desc = error reading from server: EOF"}`:                 connectionLost,
-		client + `Canceled desc = context canceled"}`:                                  callerGaveUp,
-		client + `Internal desc = replica 12 is closed"}`:                              "Internal desc = replica N is closed",
-		"E" + klog + `status.go:71] err="EtcdError{desc:\"etcdserver: no space\"}"`:    "etcdserver: no space",
-		"W" + klog + "cacher.go:182] Terminating all watchers from cacher pods":        cacheRefilled,
-		"E" + klog + "watcher.go:9] etcd event received with PrevKv=nil":               "watcher.go: etcd event received with PrevKv=nil",
-		"E" + klog + `wrap.go:53] "Timeout or abort while handling" context canceled`:  "",
-		"I" + klog + "compact.go:1] etcd: compacted rev (12), endpoints ([127.0.0.1])": "",
+		client + `Unavailable desc = etcdserver: leader changed"}`:                                               "etcdserver: leader changed",
+		client + `Unavailable desc = error reading from server: EOF"}`:                                           connectionLost,
+		client + `Unavailable desc = the member has not started yet: it waits"}`:                                 sentElsewhere,
+		client + `Unavailable desc = there is no connection available"}`:                                         sentElsewhere,
+		"E" + klog + `status.go:71] err="rpc error: code = Unavailable desc = there is no connection available"`: "Unavailable desc = there is no connection available",
+		client + `Canceled desc = context canceled"}`:                                                            callerGaveUp,
+		client + `Internal desc = replica 12 is closed"}`:                                                        "Internal desc = replica N is closed",
+		"E" + klog + `status.go:71] err="EtcdError{desc:\"etcdserver: no space\"}"`:                              "etcdserver: no space",
+		"W" + klog + "cacher.go:182] Terminating all watchers from cacher pods":                                  cacheRefilled,
+		"E" + klog + "watcher.go:9] etcd event received with PrevKv=nil":                                         "watcher.go: etcd event received with PrevKv=nil",
+		"E" + klog + `wrap.go:53] "Timeout or abort while handling" context canceled`:                            "",
+		"I" + klog + "compact.go:1] etcd: compacted rev (12), endpoints ([127.0.0.1])":                           "",
 	} {
 		if got := storageErrorKind(line + "\n"); got != want {
 			t.Errorf("%s\nis of the kind %q, want %q", line, got, want)
