@@ -90,7 +90,8 @@ func (s *v3Lease) renew() {
 		case kvclient.IsDenied(err):
 			expiry = fmt.Errorf("%w: %w", recipe.ErrLost, err)
 			pause = time.Until(retry)
-		default:
+		case time.Now().Before(s.Deadline()): // an attempt that the deadline has cut short shows no cause
+			expiry = errNotRenewed
 			pause = time.Until(retry)
 		}
 	}

@@ -47,6 +47,10 @@ func (m *leaderlessMembers) KeepAliveOnce(ctx context.Context, _ clientv3.LeaseI
 func startRenewals(t *testing.T, members *leaderlessMembers, election time.Duration) *v3Lease {
 	members.elected = time.Now().Add(testTTL/renewalsPerTTL + election)
 	members.renewed = make(chan time.Time, 1)
+	return renewAt(t, members)
+}
+
+func renewAt(t *testing.T, members clientv3.Lease) *v3Lease {
 	s := &v3Lease{client: &clientv3.Client{Lease: members}, ttl: testTTL}
 	s.ctx, s.end = context.WithCancelCause(t.Context())
 	s.renewedAt(time.Now().Add(-time.Second)) // so that the deadline falls within an attempt
@@ -97,4 +101,30 @@ func TestV3LeaseNamesARefusalAsTheCauseOfItsLoss(t *testing.T) {
 			t.Errorf("the lease has ended %v after its deadline: %s", time.Since(deadline), message)
 		}
 	})
+}
+
+// deniedThenAway refuses the first renewals, and lets the later ones time out.
+type deniedThenAway struct {
+	clientv3.Lease
+	away time.Time
+}
+
+func (m deniedThenAway) KeepAliveOnce(ctx context.Context, _ clientv3.LeaseID) (*clientv3.LeaseKeepAliveResponse, error) {
+	if time.Now().Before(m.away) {
+		return nil, rpctypes.ErrPermissionDenied
+	}
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+func TestV3LeaseNamesTheLatestCauseOfItsLoss(t *testing.T) {
+	// The attempt that the lease's deadline cuts short shows no cause.
+	for away, want := range map[time.Duration]error{testTTL / 3: errNotRenewed, testTTL * 3 / 4: rpctypes.ErrPermissionDenied} {
+		synctest.Test(t, func(t *testing.T) {
+			s := renewAt(t, deniedThenAway{away: time.Now().Add(away)})
+			if <-s.Context().Done(); !errors.Is(s.Err(), want) {
+				t.Errorf("with an outage after %v: got %v, want %v", away, s.Err(), want)
+			}
+		})
+	}
 }
