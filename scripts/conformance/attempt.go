@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
+	"strings"
 	"time"
 )
 
@@ -14,10 +16,16 @@ const (
 	maxAttempts = 3
 )
 
+// pause is a step that took longer than maxPause, although it waits for nothing.
+type pause struct {
+	position int // of the step, from 1
+	took     time.Duration
+}
+
 // attempt is the result of playing a script once.
 type attempt struct {
-	report  *report
-	slowest time.Duration // of the steps that wait for nothing
+	report *report
+	pause  *pause // the first, or nil
 }
 
 // play plays s on a fresh pair of servers.
@@ -27,12 +35,14 @@ func (a api) play(ctx context.Context, s script, trace io.Writer) (attempt, erro
 		return attempt{}, err
 	}
 	err = errors.Join(pl.play(ctx, s.steps...), pl.stop())
-	return attempt{report: pl.report, slowest: pl.slowest}, err
+	return attempt{report: pl.report, pause: pl.pause}, err
 }
 
-// inDoubt reports whether a pause may have caused the findings. A response that never came is not excused.
+// inDoubt reports whether the pause may have caused all findings. A key that expires during a pause can change any later
+// response, but it explains no earlier one, and no response that never came.
 func (t attempt) inDoubt() bool {
-	return len(t.report.findings) > 0 && maxPause < t.slowest && t.slowest < responseTimeout
+	certain := func(f finding) bool { return f.position < t.pause.position || f.class() == classNoAnswer }
+	return t.pause != nil && len(t.report.findings) > 0 && !slices.ContainsFunc(t.report.findings, certain)
 }
 
 // conclusive repeats play while its findings are in doubt, and returns the report of the last attempt.
@@ -54,7 +64,7 @@ func conclusive(play func() (attempt, error), discard func(attempt)) (*report, e
 func (s step) waits() bool {
 	switch s.verb {
 	case "":
-		return timeoutOf(s.req) == waitTimeout
+		return timeoutOf(s.req) == waitTimeout || strings.HasPrefix(s.req.path(), "/v3/cluster/member/")
 	case "watch", "close":
 		return false
 	}

@@ -41,7 +41,7 @@ func (p *pair) compare(x *exchange, withBody bool) *comparer {
 	l, r := x.responses[left], x.responses[right]
 	if l.err != nil || r.err != nil {
 		if l.err == nil || r.err == nil {
-			c.add("no-answer", "%s against %s", outcome(l), outcome(r))
+			c.add(classNoAnswer, "%s against %s", outcome(l), outcome(r))
 		}
 		return c
 	}

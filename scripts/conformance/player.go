@@ -26,7 +26,7 @@ type player struct {
 	played   []step // since the servers were last empty
 	position int    // of the current step, from 1
 	findings int
-	slowest  time.Duration // of the steps that wait for nothing
+	pause    *pause // the first, or nil
 }
 
 // maxFindings is the number of findings after which a script is abandoned, because more would add no information.
@@ -75,8 +75,8 @@ func (pl *player) play(ctx context.Context, steps ...step) error {
 		}
 		began := time.Now()
 		err := errors.Join(do(s), ctx.Err())
-		if !s.waits() {
-			pl.slowest = max(pl.slowest, time.Since(began))
+		if took := time.Since(began); pl.pause == nil && took > maxPause && !s.waits() {
+			pl.pause = &pause{position: pl.position, took: took}
 		}
 		if errors.Is(err, errAbandoned) {
 			break

@@ -22,9 +22,12 @@ type finding struct {
 	shrunk      []step    // a shorter sequence with the same difference, if one was found
 }
 
+// classNoAnswer is the class of a difference in which only one server has responded.
+const classNoAnswer = "no-answer"
+
 func (f finding) class() string { return f.differences[0].class }
 
-// report collects the findings of all players. Its recording methods are safe for concurrent use.
+// report collects the findings of one player, or of all. Only merge and discard are safe for concurrent use.
 type report struct {
 	mu         sync.Mutex
 	requests   int
@@ -39,10 +42,10 @@ func newReport() *report {
 	return &report{deviations: make(map[string]int), started: time.Now()}
 }
 
-func (r *report) request()         { r.mu.Lock(); r.requests++; r.mu.Unlock() }
-func (r *report) watch()           { r.mu.Lock(); r.watches++; r.mu.Unlock() }
-func (r *report) used(name string) { r.mu.Lock(); r.deviations[name]++; r.mu.Unlock() }
-func (r *report) add(f finding)    { r.mu.Lock(); r.findings = append(r.findings, f); r.mu.Unlock() }
+func (r *report) request()         { r.requests++ }
+func (r *report) watch()           { r.watches++ }
+func (r *report) used(name string) { r.deviations[name]++ }
+func (r *report) add(f finding)    { r.findings = append(r.findings, f) }
 
 // merge adds the report of a script that has ended.
 func (r *report) merge(own *report) {
@@ -110,7 +113,7 @@ func (r *report) summary(w io.Writer, classes map[string][]finding, list []devia
 		fmt.Fprintf(w, "deviations not seen in this run: %s\n", strings.Join(unused, ", "))
 	}
 	for _, t := range r.discarded {
-		fmt.Fprintf(w, "played again after a pause of %v: %s\n", t.slowest.Round(time.Millisecond), t.report.findings[0].headline())
+		fmt.Fprintf(w, "played again after a pause of %v: %s\n", t.pause.took.Round(time.Millisecond), t.report.findings[0].headline())
 	}
 	var counts []string
 	for _, class := range slices.Sorted(maps.Keys(classes)) {

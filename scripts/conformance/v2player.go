@@ -241,12 +241,13 @@ func (pl v2player) events(s step) error {
 // that an event is missing, because a server or the reader of its stream may be waiting for a CPU.
 func (pl v2player) lastingDifferences(w *watcher, deadline time.Time) []difference {
 	for ; ; time.Sleep(quietInDoubt) {
-		diffs := pl.dropExplained(&exchange{reqs: w.reqs}, pl.pair.compareWatch(w))
-		if len(diffs) == 0 || pl.watchExplained(w) {
+		x, c := &exchange{reqs: w.reqs}, pl.pair.compareWatch(w)
+		rest, _ := pl.unexplained(x, c)
+		if len(rest) > 0 && pl.watchExplained(w) {
 			return nil
 		}
-		if time.Now().After(deadline) {
-			return diffs
+		if len(rest) == 0 || time.Now().After(deadline) {
+			return pl.dropExplained(x, c)
 		}
 	}
 }

@@ -152,7 +152,7 @@ func (p *v3player) compareResponses(x *exchange) error {
 	var d difference
 	switch {
 	case r.err != nil:
-		d = difference{"no-answer", r.err.Error()}
+		d = difference{classNoAnswer, r.err.Error()}
 	case l.status != r.status:
 		d = difference{fmt.Sprintf("status:%s:%d/%d", path, l.status, r.status), fmt.Sprintf("%s against %s", clip(string(l.body)), clip(string(r.body)))}
 	case string(l.body) != string(r.body):
