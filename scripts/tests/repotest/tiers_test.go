@@ -10,16 +10,22 @@ import (
 	"testing"
 )
 
-func TestPartsAreSummedUp(t *testing.T) {
-	dir := t.TempDir()
+// partsIn returns a directory that has this Makefile, and the path of parts.sh.
+func partsIn(t *testing.T, makefile string) (dir, script string) {
+	t.Helper()
+	dir = t.TempDir()
 	script, err := filepath.Abs("../../parts.sh")
 	if err != nil {
 		t.Fatal(err)
 	}
-	const makefile = "good:\n\t@true\nbad:\n\t@false\nunable:\n\t@echo 'x_test.go:1: SKIPPED: it needs root'\n"
 	if err := os.WriteFile(filepath.Join(dir, "Makefile"), []byte(makefile), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	return dir, script
+}
+
+func TestPartsAreSummedUp(t *testing.T) {
+	dir, script := partsIn(t, "good:\n\t@true\nbad:\n\t@false\nunable:\n\t@echo 'x_test.go:1: SKIPPED: it needs root'\n")
 	for _, c := range []struct {
 		ci, first, line string
 		fails           bool
@@ -39,15 +45,7 @@ func TestPartsAreSummedUp(t *testing.T) {
 }
 
 func TestPartsKeepTheCauseOfAFailure(t *testing.T) {
-	dir := t.TempDir()
-	script, err := filepath.Abs("../../parts.sh")
-	if err != nil {
-		t.Fatal(err)
-	}
-	const makefile = "good:\n\t@echo fine\nbad:\n\t@echo early cause; echo '--- FAIL: TestX'; seq 500; echo late cause; false\n"
-	if err := os.WriteFile(filepath.Join(dir, "Makefile"), []byte(makefile), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	dir, script := partsIn(t, "good:\n\t@echo fine\nbad:\n\t@echo early cause; echo '--- FAIL: TestX'; seq 500; echo late cause; false\n")
 	cmd := exec.CommandContext(t.Context(), script, "bad", "good")
 	cmd.Dir, cmd.Env = dir, []string{"PATH=" + os.Getenv("PATH"), "PARTS_FAILURES=failures"}
 	if err := cmd.Run(); err == nil {

@@ -130,7 +130,11 @@ func TestMutants(t *testing.T) {
 func findViolation(t *testing.T, binary, checks string) {
 	const maxSeeds = 5
 	var outputs []byte
-	for seed := 1; seed <= maxSeeds; seed++ {
+	firstSeed := 1
+	if checks == "majority-serves" {
+		firstSeed = 2 // its leader has a small disk
+	}
+	for seed := firstSeed; seed < firstSeed+maxSeeds; seed++ {
 		args := append(testsOf(checks), "-test.failfast", "-test.timeout", "10m", "-seeds", "1", "-seed", strconv.Itoa(seed))
 		out, err := exec.CommandContext(t.Context(), binary, args...).CombinedOutput()
 		if violation := regexp.MustCompile(`(?m)^ +(` + checks + `): .*`).Find(out); err != nil && violation != nil {

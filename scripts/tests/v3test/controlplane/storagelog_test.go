@@ -42,6 +42,7 @@ var (
 		`connection is draining|received prior goaway|the connection is closing`)
 	contextError = regexp.MustCompile(`context canceled|context deadline exceeded|client connection is closing`)
 	// A starting member rejects calls so that the client tries another. etcd lets them wait, so it has no such error.
+	// A load limit rejects writes with the second text too, so only a rejection that outlasts the retries counts as an error.
 	notAccepted = regexp.MustCompile(`retrying of unary invoker failed.*desc = (the member has not started yet|there is no connection available)`)
 	// The files of k8s.io/apiserver/pkg/storage that log, and the reflector that fills a watch cache.
 	storageFile = regexp.MustCompile(`^(cacher|cache_watcher|compact|compactor|delegator|errors|feature_support_checker|` +
