@@ -11,6 +11,7 @@
 //
 // A release is compiled from git's history, unless its programs are in $WITANTEST_BIN/COMMIT.
 // If $WITANTEST_RELEASE names a commit, the tests that need the programs of another release are skipped.
+// With WITANTEST_SCRIPTS=edited, so are most of the last release's scripts that this build has unchanged.
 //
 // differences_test.go lists all that a build may do differently from a release.
 package releasetest

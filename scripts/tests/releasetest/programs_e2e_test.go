@@ -3,6 +3,7 @@
 package releasetest
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io/fs"
@@ -31,9 +32,9 @@ func init() {
 }
 `
 
-// withoutScripts matches tests of that harness that run no script. They are slow, or they need the name server that only
-// the test binary has.
-const withoutScripts = "^Test(Session|Smoke|E2ELoad.*|E2EDoctor.*|E2EHealth.*|CertificateName.*)$"
+// withoutScripts matches tests of that harness that run no script. They are slow, they test only the release's own code,
+// or they need the name server that only the test binary has.
+const withoutScripts = "^Test(Session|Smoke|E2ELoad.*|E2EDoctor.*|E2EHealth.*|CertificateName.*|EveryFlag.*|ChoiceOfAPI)$"
 
 var failedLine = regexp.MustCompile(`FAIL: (testdata/\S+):(\d+): (.*)`)
 
@@ -52,12 +53,17 @@ func TestE2EReleasedScripts(t *testing.T) {
 		t.Fatal("script_test.go makes no testscript.Params")
 	}
 	save(t, filepath.Join(dir, "script_test.go"), before+"testscript.Params{ContinueOnError: true,"+after)
-	allowSlowMachine(t, dir)
-	upgradeTemplate(t, dir)
 
 	unseen := slices.DeleteFunc(slices.Clone(differences), func(d difference) bool {
 		return d.release != r.commit || filepath.Ext(d.file) != ".txtar"
 	})
+	if os.Getenv("WITANTEST_SCRIPTS") == "edited" {
+		skipUnedited(t, dir, unseen)
+	}
+	useCurrentTarball(t, dir)
+	allowSlowMachine(t, dir)
+	upgradeTemplate(t, dir)
+
 	ran := map[string]int{}
 	for name, test := range goTest(t, dir, "-skip", withoutScripts) {
 		ran[filepath.Base(name)+".txtar"]++
@@ -81,13 +87,63 @@ func TestE2EReleasedScripts(t *testing.T) {
 	for _, d := range unseen {
 		t.Errorf("%s:%d no longer fails with %q; delete its row", d.file, d.line, d.now)
 	}
-	must(t, filepath.WalkDir(filepath.Join(dir, "testdata"), func(path string, _ fs.DirEntry, err error) error {
-		name := filepath.Base(path)
-		if ran[name]--; filepath.Ext(name) == ".txtar" && ran[name] < 0 && os.Getenv("CI") != "" {
+	for _, script := range scriptsIn(t, dir) {
+		name := filepath.Base(script)
+		if ran[name]--; ran[name] < 0 && os.Getenv("CI") != "" {
 			t.Errorf("a script named %s did not run", name)
+		}
+	}
+}
+
+// scriptsIn returns the paths of witanctl's scripts, relative to its directory.
+func scriptsIn(t *testing.T, dir string) (scripts []string) {
+	t.Helper()
+	must(t, fs.WalkDir(os.DirFS(dir), "testdata", func(path string, _ fs.DirEntry, err error) error {
+		if filepath.Ext(path) == ".txtar" {
+			scripts = append(scripts, path)
 		}
 		return err
 	}))
+	return scripts
+}
+
+// selfContained matches the scripts whose results their harness does not check further, so that they can be skipped.
+var selfContained = regexp.MustCompile(`^testdata/(script|v3|v3trees)/`)
+
+// skipUnedited makes each self-contained script of the release skip itself if this build has the same one, which its own
+// tests run. A script with a known difference always runs.
+func skipUnedited(t *testing.T, dir string, known []difference) {
+	t.Helper()
+	const current = "../../../cmd/witanctl"
+	kept := scriptsIn(t, current)
+	for _, script := range scriptsIn(t, dir) {
+		differs := slices.ContainsFunc(known, func(d difference) bool { return d.file == script })
+		if differs || !selfContained.MatchString(script) || !slices.Contains(kept, script) {
+			continue
+		}
+		released, err := os.ReadFile(filepath.Join(dir, script))
+		must(t, err)
+		today, err := os.ReadFile(filepath.Join(current, script))
+		must(t, err)
+		if bytes.Equal(released, today) {
+			save(t, filepath.Join(dir, script), "skip 'this build has the same script'\n")
+		}
+	}
+}
+
+// useCurrentTarball makes the release's test of the tarball compile this build's programs instead of its own.
+func useCurrentTarball(t *testing.T, dir string) {
+	t.Helper()
+	root, err := filepath.Abs("../../..")
+	must(t, err)
+	file := filepath.Join(dir, "tarball_e2e_test.go")
+	harness, err := os.ReadFile(file)
+	must(t, err)
+	before, after, found := strings.Cut(string(harness), `cmd.Dir = "../.."`)
+	if !found {
+		t.Fatal("tarball_e2e_test.go does not compile in ../..")
+	}
+	save(t, file, before+"cmd.Dir = "+strconv.Quote(root)+after)
 }
 
 // allowSlowMachine edits a read of 0.12.0's that follows the loss of a quorum. On a slow machine it comes more than
