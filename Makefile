@@ -77,7 +77,7 @@ clean: ## remove bin/ and the data of make run and make cluster
 
 # Testing
 #
-# make test is "go test -short". The settings below only make it faster, and the other checks share them.
+# make test is "go test -short" on most packages. The settings below only make it faster, and the other checks share them.
 
 # A first run spends much of its time compiling, so tests are built without cgo, debug information (-dwarf) and
 # inlining (-l), and with one compiler thread per package (-c). The standard library keeps its inlining, because
@@ -98,13 +98,22 @@ TEST_ENV := $(QUICK_BUILD) $(REUSE_MEMORY) $(TMP_IN_MEMORY)
 PRODUCT := ./scripts/torture/simulation ./cluster/... ./cmd/... ./httpapi/... ./store/... ./watch/... ./openapi/... ./internal/...
 TESTED  := ./scripts/tests/repotest $(PRODUCT)
 
-test compile: PKG = $(TESTED)
+# The packages of $(1) that are not in $(2).
+EXCEPT = $$(go list $(1) | grep -vxF "$$(go list $(2))")
+
+# The packages whose tests start whole members in simulated time. They would take as long as all others together, so
+# make test leaves them to make test-whole, and sends requests through all layers only in the simulation.
+CLUSTERED = $$(go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' $(PRODUCT) | \
+  awk '/\/(cluster|node|api)test[] ]/ && $$1 !~ /simulation$$/ { print $$1 }')
+
+compile: PKG = $(TESTED)
+test: PKG = $(call EXCEPT,$(TESTED),$(CLUSTERED))
 
 # -short          skips the largest inputs and most tests with real processes, which make test-whole runs
 # -p, -parallel   keep two cores busy while some tests wait
 # -vet=off        leaves go vet to make lint
 .PHONY: test
-test: compile ## run the unit tests, the simulated clusters and a short run of the binaries (PKG=./store for one package)
+test: compile ## run the unit tests, a short simulation and a short run of the binaries (PKG=./httpapi for any one package)
 	$(TEST_ENV) go test -short -p 4 -parallel 4 -vet=off $(PKG) $(ARGS)
 
 # Compiling is a separate step, because it is fastest with one process per core, and -p would override that.

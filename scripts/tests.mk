@@ -42,9 +42,6 @@ weekly: ## run the slowest checks, which make long leaves out
 weekly-parts: ## list the parts of make weekly; each is a target too
 	@printf '%s\n' $(WEEKLY)
 
-# The packages of $(1) that are not in $(2).
-EXCEPT = $$(go list $(1) | grep -vxF "$$(go list $(2))")
-
 # The race detector needs cgo. With that Pebble compiles zstd, which it never uses here, so C is not optimised.
 RACE_ENV := $(REUSE_MEMORY) $(TMP_IN_MEMORY) CGO_CFLAGS=-O0 GORACE=atexit_sleep_ms=0
 RACE     := -race '-gcflags=all=-dwarf=false -c=1'
@@ -66,8 +63,8 @@ race-short: ## run the short tests of the store with the race detector
 
 .PHONY: test-whole
 test-whole: PKG = $(SLOWEST) ./store $(TESTED)
-test-whole: bin/test/etcd-3.7 ## run in full the tests that make test skips or shortens
-	selection=$$($(TEST_ENV) go run ./scripts/gen/shortened $(PKG)); \
+test-whole: bin/test/etcd-3.7 ## run in full the tests that make test leaves out, skips or shortens
+	selection=$$($(TEST_ENV) go run ./scripts/gen/shortened -whole "$(CLUSTERED)" $(PKG)); \
 	$(TEST_ENV) go test -timeout 20m -p 3 -parallel 4 -vet=off $$selection $(ARGS)
 
 .PHONY: test-scripts
@@ -90,7 +87,8 @@ e2e: bin/test/etcd-3.7 bin/test/etcdutl-3.7 ## run the end-to-end tests, which t
 # The headless shell has Chromium's engine without its user interface, and needs a third less CPU.
 .PHONY: e2e-main
 e2e-main: bin/test/etcd-3.7 bin/test/etcdutl-3.7 ## the same without the tests in scripts/long-tests.txt, and with only the last release
-	WITANTEST_RELEASE=$(RELEASE) WITANTEST_CHROMIUM=chromium-headless-shell BUILD_FLAGS= $(QUICK_BUILD) go test -p 2 -timeout 20m \
+	WITANTEST_RELEASE=$(RELEASE) WITANTEST_SCRIPTS=edited WITANTEST_CHROMIUM=chromium-headless-shell BUILD_FLAGS= $(QUICK_BUILD) \
+	  go test -p 2 -timeout 20m \
 	  -skip "$$(sed -n 's/^Test.*/^&$$/p' scripts/long-tests.txt | paste -sd '|' -)" $(call TAGGED,TestE2E)
 
 .PHONY: deadclients

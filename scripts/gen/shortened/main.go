@@ -5,6 +5,8 @@
 // one declaration with its methods, which covers calls through interfaces without a type check. So the selection can
 // have a test too many, but never one too few.
 //
+// With -whole, all tests of some packages are selected, because make test has left them out.
+//
 //	go test $(go run ./scripts/gen/shortened ./store/...)
 package main
 
@@ -12,6 +14,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -21,7 +24,9 @@ import (
 )
 
 func main() {
-	args, err := arguments(".", os.Args[1:])
+	whole := flag.String("whole", "", "import paths of the packages whose tests are all selected, separated by white space")
+	flag.Parse()
+	args, err := arguments(".", flag.Args(), strings.Fields(*whole))
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "shortened:", err)
 		os.Exit(1)
@@ -41,12 +46,12 @@ type listed struct {
 var testName = regexp.MustCompile(`^(Test|Fuzz|Example)`)
 
 // arguments returns -run and the packages, in the order of the patterns, so that the caller can put slow ones first.
-func arguments(dir string, patterns []string) ([]string, error) {
+func arguments(dir string, patterns, whole []string) ([]string, error) {
 	all, err := list(dir, append([]string{"-deps", "-test"}, patterns...))
 	if err != nil {
 		return nil, err
 	}
-	selected, err := selectTests(all)
+	selected, err := selectTests(all, whole)
 	if err != nil {
 		return nil, err
 	}
@@ -68,8 +73,9 @@ func arguments(dir string, patterns []string) ([]string, error) {
 	return append([]string{"-run", "^(" + strings.Join(slices.Compact(tests), "|") + ")$"}, packages...), nil
 }
 
-// selectTests returns the tests that depend on -short, by package. In all, each package follows its imports.
-func selectTests(all []listed) (map[string][]string, error) {
+// selectTests returns, by package, the tests that depend on -short or belong to a package in whole.
+// In all, each package follows its imports.
+func selectTests(all []listed, whole []string) (map[string][]string, error) {
 	known := map[string]*scope{"testing": {name: "testing", dependent: map[string]bool{"Short": true}}}
 	every, selected := map[string][]string{}, map[string][]string{}
 	for _, p := range all {
@@ -85,7 +91,7 @@ func selectTests(all []listed) (map[string][]string, error) {
 		known[p.ImportPath] = s
 		for _, name := range s.tests {
 			every[p.ForTest] = append(every[p.ForTest], name)
-			if s.dependent[name] {
+			if s.dependent[name] || slices.Contains(whole, p.ForTest) {
 				selected[p.ForTest] = append(selected[p.ForTest], name)
 			}
 		}

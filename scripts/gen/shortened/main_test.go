@@ -54,12 +54,16 @@ func TestSelection(t *testing.T) {
 		"./b":       "-run ^(Example|TestMain)$ m/b",
 		"./b ./...": "-run ^(Example|" + strings.Replace(inA, "TestRenamed", "TestMain|TestRenamed", 1) + ")$ m/b m/a",
 	} {
-		if args, err := arguments(dir, strings.Fields(patterns)); err != nil || strings.Join(args, " ") != want {
+		if args, err := arguments(dir, strings.Fields(patterns), nil); err != nil || strings.Join(args, " ") != want {
 			t.Errorf("%s: got %q, %v; want %s", patterns, args, err, want)
 		}
 	}
+	if args, err := arguments(dir, []string{"./b", "./c"}, []string{"m/a", "m/c"}); err != nil ||
+		strings.Join(args, " ") != "-run ^(Example|TestMain|TestUnrelated)$ m/b m/c" {
+		t.Errorf("with whole packages: got %q, %v", args, err)
+	}
 	for _, pattern := range []string{"./c", "./missing"} {
-		if args, err := arguments(dir, []string{pattern}); err == nil {
+		if args, err := arguments(dir, []string{pattern}, nil); err == nil {
 			t.Errorf("%s: got %q, want an error", pattern, args)
 		}
 	}

@@ -51,16 +51,18 @@ func TestMakefileAndChangelogKnowTheVersion(t *testing.T) {
 	}
 }
 
-func TestMakeTestCoversTheProduct(t *testing.T) {
-	// The recipe is run with "go list" in place of "go test" and its flags, so that any filter in it applies.
-	const list = `cd ../../..; unset MAKEFLAGS ARGS PKG; eval "$(make -n test | sed -n 's/.* go test .*-vet=off/go list -find/p')"`
+func TestEachPackageOfTheProductIsTestedOnce(t *testing.T) {
+	// This prints the packages that make test runs, and those that make test-whole runs in full.
+	const list = `cd ../../..; unset MAKEFLAGS ARGS PKG
+		eval "$(make -n test | sed -n 's/.* go test .*-vet=off/go list -find/p')"
+		eval "$(make -n test-whole | sed -n 's/.* -whole "\(.*\)" .*/go list -find \1/p')"`
 	out, err := exec.CommandContext(t.Context(), "bash", "-ec", list).Output()
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, p := range packages(t) {
-		if !matches(module+"scripts/...", p.ImportPath) && !strings.Contains(string(out), p.ImportPath+"\n") {
-			t.Errorf("make test leaves out %s; add it to PRODUCT in the Makefile", p.ImportPath)
+		if n := strings.Count(string(out), p.ImportPath+"\n"); n != 1 && !matches(module+"scripts/...", p.ImportPath) {
+			t.Errorf("make test and make test-whole list %s %d times; see PRODUCT in the Makefile", p.ImportPath, n)
 		}
 	}
 }
