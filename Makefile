@@ -101,19 +101,19 @@ TESTED  := ./scripts/tests/repotest $(PRODUCT)
 # The packages of $(1) that are not in $(2).
 EXCEPT = $$(go list $(1) | grep -vxF "$$(go list $(2))")
 
-# The packages whose tests start whole members in simulated time. They would take as long as all others together, so
-# make test leaves them to make test-whole, and sends requests through all layers only in the simulation.
-CLUSTERED = $$(go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' $(PRODUCT) | \
-  awk '/\/(cluster|node|api)test[] ]/ && $$1 !~ /simulation$$/ { print $$1 }')
+# The packages whose tests link the Raft library. They are the slowest to build, and many start whole clusters, so
+# make test leaves them to make test-whole. It keeps two that go through all layers: the simulation and the server.
+WITH_RAFT = $$(go list -test -f '{{.ImportPath}} {{.Deps}}' $(PRODUCT) | \
+  awk '/dragonboat/ && sub(/\.test$$/, "", $$1) && $$1 !~ /\/(simulation|cmd\/witan)$$/ { print $$1 }')
 
 compile: PKG = $(TESTED)
-test: PKG = $(call EXCEPT,$(TESTED),$(CLUSTERED))
+test: PKG = $(call EXCEPT,$(TESTED),$(WITH_RAFT))
 
 # -short          skips the largest inputs and most tests with real processes, which make test-whole runs
 # -p, -parallel   keep two cores busy while some tests wait
 # -vet=off        leaves go vet to make lint
 .PHONY: test
-test: compile ## run the unit tests, a short simulation and a short run of the binaries (PKG=./httpapi for any one package)
+test: compile ## run most unit tests, a short simulation and a short run of the binaries (PKG=./httpapi for any one package)
 	$(TEST_ENV) go test -short -p 4 -parallel 4 -vet=off $(PKG) $(ARGS)
 
 # Compiling is a separate step, because it is fastest with one process per core, and -p would override that.

@@ -64,7 +64,7 @@ race-short: ## run the short tests of the store with the race detector
 .PHONY: test-whole
 test-whole: PKG = $(SLOWEST) ./store $(TESTED)
 test-whole: bin/test/etcd-3.7 ## run in full the tests that make test leaves out, skips or shortens
-	selection=$$($(TEST_ENV) go run ./scripts/gen/shortened -whole "$(CLUSTERED)" $(PKG)); \
+	selection=$$($(TEST_ENV) go run ./scripts/gen/shortened -whole "$(WITH_RAFT)" $(PKG)); \
 	$(TEST_ENV) go test -timeout 20m -p 3 -parallel 4 -vet=off $$selection $(ARGS)
 
 .PHONY: test-scripts
