@@ -91,6 +91,9 @@ func (c *Cluster) Move(m *Member) error {
 // Kind returns the server that the next start of a member runs.
 func (c *Cluster) Kind() Kind { return c.config.Kind }
 
+// HTTPS reports whether the members serve clients and peers with TLS.
+func (c *Cluster) HTTPS() bool { return c.config.HTTPS }
+
 // SetServer makes later starts run another server, at the same URLs.
 func (c *Cluster) SetServer(kind Kind, binary string) { c.config.Kind, c.config.Binary = kind, binary }
 

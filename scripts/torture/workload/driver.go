@@ -56,7 +56,16 @@ func NewDriver(run *harness.Run) *Driver { return &Driver{Run: run} }
 const minRedialPause = 20 * time.Millisecond
 
 // redialPause keeps clients from spinning while no member answers.
-func (d *Driver) redialPause() time.Duration { return minRedialPause + d.Rest/2 }
+func (d *Driver) redialPause() time.Duration { return minRedialPause + d.Rest/2 + d.handshakePause() }
+
+// handshakePause is added before a client connects again with TLS. Without it, the handshakes of all clients use up two
+// cores during an outage, and the members need several times as long to start.
+func (d *Driver) handshakePause() time.Duration {
+	if d.Cluster == nil || !d.Cluster.HTTPS() {
+		return 0
+	}
+	return 150 * time.Millisecond
+}
 
 // A client's ID selects its random stream and is part of every value it writes, so each workload
 // has its own range of IDs. The main workload of a scenario counts from 0.

@@ -99,6 +99,9 @@ func (m *Mix) runClient(ctx context.Context, c *Client) {
 		}
 		// Jitter keeps the clients from running in lockstep.
 		wait := interval/2 + time.Duration(c.rng.Int64N(int64(interval)))
+		if c.http == nil { // the request has failed
+			wait += m.driver.handshakePause()
+		}
 		if harness.Sleep(ctx, wait-time.Since(begin)) != nil {
 			return
 		}

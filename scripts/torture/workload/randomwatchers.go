@@ -90,7 +90,7 @@ func (r *randomWatchers) watch(ctx context.Context, rng *rand.Rand, id int, w ch
 		return len(w.Events) < most
 	})
 	if len(w.Events) == 0 {
-		_ = harness.Sleep(ctx, 20*time.Millisecond)
+		_ = harness.Sleep(ctx, minRedialPause+r.driver.handshakePause())
 		return nil
 	}
 	r.mu.Lock()

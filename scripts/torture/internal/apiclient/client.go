@@ -76,7 +76,7 @@ func (d Dialer) NewClient(base string, timeout time.Duration) *Client {
 	c := &Client{Base: base, Timeout: timeout}
 	c.transport = &http.Transport{MaxConnsPerHost: 1, MaxIdleConnsPerHost: 1, DisableCompression: true}
 	if strings.HasPrefix(base, "https:") {
-		c.transport.TLSClientConfig, c.transport.TLSHandshakeTimeout = secure.ClientTLS(), timeout
+		c.transport.TLSClientConfig, c.transport.TLSHandshakeTimeout = workloadTLS(), timeout
 	}
 	c.transport.DialContext = func(ctx context.Context, _, address string) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(ctx, timeout)

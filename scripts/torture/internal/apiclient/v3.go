@@ -19,7 +19,6 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 
-	"github.com/witan-kv/witan/scripts/internal/secure"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
@@ -51,7 +50,7 @@ func (d Dialer) DialV3(ctx context.Context, base, token string) (*V3, error) {
 	scheme, address, _ := strings.Cut(base, "://")
 	transport := insecure.NewCredentials()
 	if scheme == "https" {
-		transport = credentials.NewTLS(secure.ClientTLS())
+		transport = credentials.NewTLS(workloadTLS())
 	}
 	conn, err := grpc.NewClient("passthrough:///"+address,
 		grpc.WithTransportCredentials(transport), grpc.WithPerRPCCredentials(bearer(token)), grpc.WithDisableRetry(), grpc.WithNoProxy(),
