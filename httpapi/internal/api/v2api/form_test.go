@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -54,6 +55,9 @@ func misspells(r *http.Request) bool {
 	return false
 }
 
+// encodedForm matches what a form encoder writes. In any other body, an "&" or a "+" may be a part of the value.
+var encodedForm = regexp.MustCompile(`^([\w%+.-]+=[\w%+.-]*(&|$))*$`)
+
 // checkForm compares parseForm with net/http, except for semicolons and for input that
 // is unsafe to ignore.
 func checkForm(t interface{ Fatalf(string, ...any) }, method, query, contentType, body string) {
@@ -61,10 +65,11 @@ func checkForm(t interface{ Fatalf(string, ...any) }, method, query, contentType
 	wantErr := want.ParseForm()
 	got := readForm(formRequest(method, query, contentType, body))
 	if got.err != nil && got.err.Code == apierror.V2InvalidField && wantErr == nil {
+		mayChangeValue := want.PostForm.Has("value") && !encodedForm.MatchString(body)
 		delete(want.PostForm, "value")
 		delete(want.PostForm, "ttl")
 		bodyIsRead := body == "" || contentType == formType && method != http.MethodDelete && len(want.PostForm) == 0
-		if bodyIsRead && !misspells(want) {
+		if bodyIsRead && !mayChangeValue && !misspells(want) {
 			t.Fatalf("%s ?%s %q: error %v", method, query, body, got.err)
 		}
 		return
@@ -132,6 +137,8 @@ func FuzzForm(f *testing.F) {
 	f.Add("prevInDeX=0", "")
 	f.Add("value\x00=7", "ttl=5")
 	f.Add("raw=1", "100%")
+	f.Add("", "value&value")
+	f.Add("", "value=a b+7")
 	f.Add("", "raw=1")
 	f.Fuzz(func(t *testing.T, query, body string) {
 		if strings.Count(query, "&")+strings.Count(body, "&") > 1000 {
