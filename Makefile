@@ -92,7 +92,10 @@ REUSE_MEMORY := GOGC=200 GODEBUG=madvdontneed=0
 # An fsync costs nothing in /dev/shm, so temporary files go there if it has 4 GB free and you have not set TMPDIR.
 TMP_IN_MEMORY := $(if $(TMPDIR),,$(shell findmnt -bno AVAIL,OPTIONS /dev/shm 2>/dev/null | awk '$$1 > 4e9 && $$2 ~ /^rw/ && !/noexec/ { print "TMPDIR=/dev/shm"; exit }'))
 
-TEST_ENV := $(QUICK_BUILD) $(REUSE_MEMORY) $(TMP_IN_MEMORY)
+# Property tests draw the same inputs in each run, so that a change is not blamed for a rare input. make race draws new ones.
+RAPID_SEED ?= 1
+
+TEST_ENV := $(QUICK_BUILD) $(REUSE_MEMORY) $(TMP_IN_MEMORY) RAPID_SEED=$(RAPID_SEED)
 
 # The simulation, and every package outside scripts. The slowest come first, so that no core is idle at the end.
 PRODUCT := ./scripts/torture/simulation ./cluster/... ./cmd/... ./httpapi/... ./store/... ./watch/... ./openapi/... ./internal/...
