@@ -24,8 +24,9 @@ type pause struct {
 
 // attempt is the result of playing a script once.
 type attempt struct {
-	report *report
-	pause  *pause // the first, or nil
+	report  *report
+	pause   *pause // the first, or nil
+	stalled bool   // a pause has reached responseTimeout
 }
 
 // play plays s on a fresh pair of servers.
@@ -35,14 +36,14 @@ func (a api) play(ctx context.Context, s script, trace io.Writer) (attempt, erro
 		return attempt{}, err
 	}
 	err = errors.Join(pl.play(ctx, s.steps...), pl.stop())
-	return attempt{report: pl.report, pause: pl.pause}, err
+	return attempt{report: pl.report, pause: pl.pause, stalled: pl.stalled}, err
 }
 
 // inDoubt reports whether the pause may have caused all findings. A key that expires during a pause can change any later
-// response, but it explains no earlier one, and no response that never came.
+// response, but it explains no earlier one, and no response that never came. A stall excuses nothing.
 func (t attempt) inDoubt() bool {
 	certain := func(f finding) bool { return f.position < t.pause.position || f.class() == classNoAnswer }
-	return t.pause != nil && len(t.report.findings) > 0 && !slices.ContainsFunc(t.report.findings, certain)
+	return t.pause != nil && !t.stalled && len(t.report.findings) > 0 && !slices.ContainsFunc(t.report.findings, certain)
 }
 
 // conclusive repeats play while its findings are in doubt, and returns the report of the last attempt.

@@ -20,6 +20,7 @@ func TestOnlyFindingsAfterAPauseAreTriedAgain(t *testing.T) {
 		"a finding without a pause":  {played(nil, "body:ttl", 5)},
 		"a finding before the pause": {played(at5, "body:ttl", 4, 6)},
 		"a response that never came": {played(at5, classNoAnswer, 6)},
+		"a finding after a stall":    {{report: played(at5, "body:ttl", 6).report, pause: at5, stalled: true}},
 		"a finding that goes away":   {played(at5, "body:ttl", 5), played(at5, "")},
 		"a finding that stays":       {played(at5, "status:200/404", 9), played(nil, "status:200/404", 9)},
 		"a machine that stays slow":  {played(at5, "body:ttl", 6), played(at5, "body:ttl", 6), played(at5, "body:ttl", 6)},
@@ -45,6 +46,9 @@ func TestFirstSlowStepIsThePause(t *testing.T) {
 			post("/v3/cluster/member/add", time.Second), post("/v3/kv/put", time.Second), post("/v3/kv/put", time.Minute))
 		if want := (pause{position: 4, took: time.Second}); err != nil || pl.pause == nil || *pl.pause != want {
 			t.Errorf("got %v, %v; want %v", pl.pause, err, want)
+		}
+		if !pl.stalled {
+			t.Error("a step of a minute is no stall")
 		}
 	})
 }

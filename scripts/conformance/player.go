@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,6 +28,7 @@ type player struct {
 	position int    // of the current step, from 1
 	findings int
 	pause    *pause // the first, or nil
+	stalled  bool   // a pause has reached responseTimeout
 }
 
 // maxFindings is the number of findings after which a script is abandoned, because more would add no information.
@@ -75,8 +77,9 @@ func (pl *player) play(ctx context.Context, steps ...step) error {
 		}
 		began := time.Now()
 		err := errors.Join(do(s), ctx.Err())
-		if took := time.Since(began); pl.pause == nil && took > maxPause && !s.waits() {
-			pl.pause = &pause{position: pl.position, took: took}
+		if took := time.Since(began); took > maxPause && !s.waits() {
+			pl.pause = cmp.Or(pl.pause, &pause{position: pl.position, took: took})
+			pl.stalled = pl.stalled || took >= responseTimeout
 		}
 		if errors.Is(err, errAbandoned) {
 			break
